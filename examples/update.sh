@@ -29,10 +29,16 @@ await() {
     done
 }
 
-# target prints where a guest outside of HA goes: to its replica, or else to the next node.
-target() {
-    printf '%s\n' "$replicas" | awk -v id="$1" -v to="$spare" '
-        index($1, id "-") == 1 && $NF == "yes" { to = $2; sub(".*/", "", to); exit } END { print to }'
+# carry runs the answer's migrations of guests outside of HA, "away" as printed, or "back".
+carry() {
+    for move in $(printf '%s\n' "$answer" | sed -n "s/^On $node: //p" | sed 's/ && /\&/g' | tr ' &' ', '); do
+        target=$(echo "$move" | cut -d, -f4)
+        if [ "$1" = away ]; then
+            on "$node" "$(echo "$move" | tr , ' ')"
+        else
+            on "$target" "$(echo "$move" | awk -F, -v node="$node" '{ $4 = node; print }')"
+        fi
+    done
 }
 
 # migrate runs the migrations in one line of the answer. They take guests of HA to a node that suits them, or back.
@@ -42,31 +48,19 @@ migrate() {
     done
 }
 
-first=$1
-while [ $# -gt 0 ]; do
-    node=$1
-    spare=${2:-$first}
-    shift
-
-    # Guests with local disks can migrate. One that HA would have to stop ends the update before any change.
+for node in "$@"; do
+    # A guest that is not known to arrive elsewhere ends the update before any change. So does a ring that may not stand it.
     answer=$(may_stop --ignore-guests) || { printf '%s\n' "$answer"; exit 1; }
     printf '%s\n' "$answer"
-    if printf '%s\n' "$answer" | grep -Eq '^Next:.* (--state|relocate) '; then
-        echo "$node: a guest cannot migrate; stop it or move it yourself" >&2
+    if printf '%s\n' "$answer" | grep -Eq '^Stays:|^ +[?] +unknown |^Next:.* relocate '; then
+        echo "$node: a guest cannot migrate, or that is unknown; see above, and move or stop it yourself" >&2
         exit 1
     fi
 
+    carry away
     migrate Next
     maintenance enable
     await ha_has_left "HA has not moved its guests"
-
-    vms=$(on "$node" qm list)
-    vms=$(printf '%s\n' "$vms" | awk 'NR > 1 && ($2 == "VM" && $3 == $1 ? $4 : $3) != "stopped" { print $1 }') # "VM 101" has no name
-    containers=$(on "$node" pct list)
-    containers=$(printf '%s\n' "$containers" | awk '$2 == "running" { print $1 }')
-    replicas=$(on "$node" pvesr list)
-    for id in $vms; do on "$node" qm migrate "$id" "$(target "$id")" --online --with-local-disks; done
-    for id in $containers; do on "$node" pct migrate "$id" "$(target "$id")" --restart; done
 
     # A noout that somebody else has set is theirs to unset.
     osd_map=$(if_ceph osd dump --format json)
@@ -86,8 +80,7 @@ while [ $# -gt 0 ]; do
     await osds_are_up "an OSD is down"
     [ "$had_noout" -gt 0 ] || if_ceph osd unset noout
     maintenance disable
-    for id in $vms; do on "$(target "$id")" qm migrate "$id" "$node" --online --with-local-disks; done
-    for id in $containers; do on "$(target "$id")" pct migrate "$id" "$node" --restart; done
+    carry back
 
     sleep 60 # HA ends the maintenance.
     migrate Afterwards

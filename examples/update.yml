@@ -7,12 +7,9 @@
   gather_facts: false
   vars:
     node: "{{ inventory_hostname }}"
-    spare: "{{ groups.proxmox[(groups.proxmox.index(node) + 1) % (groups.proxmox | length)] }}"
     may_stop: quorumwatch preflight stop {{ node | quote }} --wait 15m
-    vms: "{{ qm.stdout | regex_findall('(?m)^ *([0-9]+) +(?:VM [0-9]+|(?!VM [0-9])[^ ]+) +(?!stopped )[a-z]') }}"
-    containers: "{{ pct.stdout | regex_findall('(?m)^([0-9]+) +running ') }}"
-    # A guest outside of HA goes to its replica, or else to the next node.
-    target: "{{ (pvesr.stdout | regex_findall('(?m)^' ~ item ~ '-[0-9]+ +local/([^ ]+) .* yes$') + [spare]) | first }}"
+    # The migrations of guests outside of HA, each as its command, its target and its options.
+    moves: "{{ answer.stdout_lines | select('match', 'On ') | join | regex_findall('((?:qm|pct) migrate [0-9]+) ([^ ]+)((?: --[a-z-]+)*)') }}"
     next: "{{ answer.stdout_lines | select('match', 'Next:') | join }}"
     afterwards: "{{ answer.stdout_lines | select('match', 'Afterwards:') | join }}"
     migration: "ha-manager migrate [^ ]+ [^ ]+"
@@ -25,10 +22,14 @@
       register: answer
       changed_when: false
 
-    - name: End before any change if HA would have to stop a guest
+    - name: End before any change if a guest is not known to arrive, or the ring may not stand it
       ansible.builtin.fail:
-        msg: "A guest cannot migrate. Stop it or move it yourself: {{ answer.stdout }}"
-      when: next is search(' (--state|relocate) ')
+        msg: "A guest cannot migrate, or that is unknown. Move or stop it yourself: {{ answer.stdout }}"
+      when: answer.stdout is search('(?m)^Stays:|^ +[?] +unknown |^Next:.* relocate ')
+
+    - name: Move the guests outside of HA away
+      ansible.builtin.command: "{{ item[0] }} {{ item[1] }}{{ item[2] }}"
+      loop: "{{ moves }}"
 
     - name: Send guests of HA to their replica, or to a node that suits them
       ansible.builtin.command: "{{ item }}"
@@ -44,29 +45,6 @@
       retries: 360
       delay: 5
       changed_when: false
-
-    - name: List the other VMs
-      ansible.builtin.command: qm list
-      register: qm
-      changed_when: false
-
-    - name: List the other containers
-      ansible.builtin.command: pct list
-      register: pct
-      changed_when: false
-
-    - name: List the replicas
-      ansible.builtin.command: pvesr list
-      register: pvesr
-      changed_when: false
-
-    - name: Move these VMs away
-      ansible.builtin.command: qm migrate {{ item }} {{ target | quote }} --online --with-local-disks
-      loop: "{{ vms }}"
-
-    - name: Move these containers away
-      ansible.builtin.command: pct migrate {{ item }} {{ target | quote }} --restart
-      loop: "{{ containers }}"
 
     - name: Read the flags of Ceph
       ansible.builtin.command: { cmd: ceph osd dump --format json, removes: /etc/pve/ceph.conf }
@@ -117,22 +95,17 @@
     - name: End the maintenance
       ansible.builtin.command: ha-manager crm-command node-maintenance disable {{ node | quote }}
 
-    - name: Move the VMs back
-      ansible.builtin.command: qm migrate {{ item }} {{ node | quote }} --online --with-local-disks
-      loop: "{{ vms }}"
-      delegate_to: "{{ target }}"
-
-    - name: Move the containers back
-      ansible.builtin.command: pct migrate {{ item }} {{ node | quote }} --restart
-      loop: "{{ containers }}"
-      delegate_to: "{{ target }}"
+    - name: Move the guests outside of HA back
+      ansible.builtin.command: "{{ item[0] }} {{ node | quote }}{{ item[2] }}"
+      loop: "{{ moves }}"
+      delegate_to: "{{ item[1] }}"
 
     - name: Let HA end the maintenance
       ansible.builtin.command: sleep 60
       when: afterwards is search(migration)
       changed_when: false
 
-    - name: Bring back the guests of HA that were sent to their replica
+    - name: Bring back the guests of HA that were sent away
       ansible.builtin.command: "{{ item }}"
       loop: "{{ afterwards | regex_findall(migration) }}"
 

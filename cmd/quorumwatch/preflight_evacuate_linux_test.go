@@ -18,16 +18,18 @@ func TestEvacuateWithoutRehearsal(t *testing.T) {
 	const stub = `set -- b1 100
 		quorumwatch() {
 			case "$*" in
-			*--rehearse) echo '{"verdict": "no", "checks": [], "instead": "Add a link."}'; return 2 ;;
+			*--rehearse*) echo rehearsal >>"$WORK/qm" ;;
 			*) echo "$ANSWER"; return 1 ;;
 			esac
 		}
 	`
+	const commands = `"commands": [{"command": "qm migrate 100 b1"}]}`
 	_, _, script := migrationPage(t)
 
 	for _, test := range []struct{ answer, says, calls string }{
-		{`{"verdict": "yes", "checks": []}`, "", "migrate 100 b1 --online --with-local-disks\n"},
-		{`{"verdict": "conditional", "bwlimit": 900, "checks": []}`, "", "migrate 100 b1 --online --with-local-disks --bwlimit 900\n"},
+		{`{"verdict": "yes", "checks": [], ` + commands, "", "migrate 100 b1\n"},
+		{`{"verdict": "conditional", "bwlimit": 900, "checks": [], ` + commands, "", "migrate 100 b1\n"},
+		{`{"verdict": "conditional", "bwlimit": 900, "checks": [{"mark": "unseen", "text": "Not checked."}], ` + commands, "Not checked.", ""},
 		{`{"verdict": "conditional", "checks": [], "instead": "Add a link."}`, "Add a link.", ""},
 		{"", "", ""},
 	} {

@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -33,8 +34,8 @@ var migrationStubs = map[string]string{
 			exec setsid -w sh -c 'tee -a "$WORK/load" | sh -c "$0"; touch "$WORK/ended"' "$script" ;;
 		*) exec setsid -w sh -c "$script" ;;
 		esac`,
-	"hostname":   `echo a1`,
-	"ha-manager": `printf 'vm:1000\n\tstate started\n\nvm:102\n\tstate started\n'`,
+	"hostname":   `echo "$NODE"`,
+	"ha-manager": `[ "$1" = status ] && echo 'service vm:100 (a2, started)' || echo "$*" >>"$WORK/qm"`,
 	"qm":         `echo "$*" >>"$WORK/qm"`,
 }
 
@@ -45,6 +46,20 @@ type migrationWorld struct {
 }
 
 func newMigrationWorld(t *testing.T, state checkertest.State) *migrationWorld {
+	return newMigrationWorldOf(t, state, "a1")
+}
+
+// newMigrationWorldOnNode makes this machine the first node, on which the command tries ssh.
+func newMigrationWorldOnNode(t *testing.T) *migrationWorld {
+	hostname, err := os.Hostname()
+	if _, jqErr := exec.LookPath("jq"); errors.Join(err, jqErr) != nil || os.Geteuid() != 0 {
+		t.Skip("needs root and jq")
+	}
+
+	return newMigrationWorldOf(t, checkertest.Healthy, hostname)
+}
+
+func newMigrationWorldOf(t *testing.T, state checkertest.State, node string) *migrationWorld {
 	tier.RealTime(t)
 	w := &migrationWorld{dir: t.TempDir()}
 	for name, script := range migrationStubs {
@@ -60,31 +75,49 @@ func newMigrationWorld(t *testing.T, state checkertest.State) *migrationWorld {
 		t.Fatal(err)
 	}
 
-	agent := httptest.NewServer(migrationAgent(state))
+	handler := migrationAgent(state, node)
+	agent := httptest.NewServer(handler)
 	t.Cleanup(agent.Close)
 
-	w.env = append(os.Environ(), "WORK="+w.dir, "PATH="+filepath.Join(w.dir, "bin")+":"+os.Getenv("PATH"),
+	socket, err := net.Listen("unix", filepath.Join(w.dir, "control.sock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	control := &httptest.Server{Listener: socket, Config: &http.Server{Handler: handler}}
+	control.Start()
+	t.Cleanup(control.Close)
+
+	w.env = append(os.Environ(), "WORK="+w.dir, "NODE="+node, "QUORUMWATCH_STATE_DIR="+w.dir, "PATH="+filepath.Join(w.dir, "bin")+":"+os.Getenv("PATH"),
 		"QUORUMWATCH_WEB_LISTEN="+strings.TrimPrefix(agent.URL, "http://"))
 
 	return w
 }
 
 // migrationAgent reports the sites north and south, whose link 0 shares the migration's port.
-func migrationAgent(state checkertest.State) http.Handler {
+func migrationAgent(state checkertest.State, node string) http.Handler {
 	sample := checkertest.Report(time.Now(), state, 3, 2)
-	facts := migrate.Facts{Node: "a1", Settings: migrate.Settings{Origin: migrate.Read}, Hosts: map[string]netip.Addr{}}
-
+	checkertest.Equip(sample.HA.Placement)
 	for i := range sample.Cluster.Nodes {
 		n := &sample.Cluster.Nodes[i]
 		n.Site = map[string]string{"a": "north", "b": "south"}[n.Site]
-		facts.Hosts[n.Name] = netip.AddrFrom4([4]byte{192, 0, 2, byte(n.ID)})
 	}
 
-	port := migrate.Carrier{Name: "eno2"}
-	facts.Ways = map[string]migrate.Way{"b1": {Migration: port, Links: map[int]migrate.Carrier{0: port}}}
+	var rehearsed atomic.Pointer[migrate.Result]
 
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /api/v1/migration", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(facts) })
+	mux.HandleFunc("PUT /rehearsed", func(w http.ResponseWriter, r *http.Request) {
+		var result migrate.Result
+		_ = json.Unmarshal([]byte(r.FormValue("result")), &result) // A later answer shows a failure.
+		rehearsed.Store(&result)
+		fmt.Fprint(w, "{}")
+	})
+	mux.HandleFunc("GET /api/v1/migration", func(w http.ResponseWriter, _ *http.Request) {
+		facts := migrationFactsOf(node)
+		if result := rehearsed.Load(); result != nil {
+			facts.Rehearsals = []migrate.Result{*result}
+		}
+		_ = json.NewEncoder(w).Encode(facts)
+	})
 	mux.HandleFunc("GET /api/v1/report", func(w http.ResponseWriter, _ *http.Request) {
 		r := *sample
 		r.At = time.Now()
@@ -94,7 +127,8 @@ func migrationAgent(state checkertest.State) http.Handler {
 			r.Mesh = append(r.Mesh, row)
 		}
 
-		_ = json.NewEncoder(w).Encode(&r)
+		text, _ := json.Marshal(&r) // The client reports a failure.
+		_, _ = w.Write(bytes.ReplaceAll(text, []byte(`"a1"`), []byte(`"`+node+`"`)))
 	})
 
 	return mux
@@ -129,12 +163,13 @@ func migrationPage(t *testing.T) (ask, rehearsal, script string) {
 	}
 
 	blocks, err := blocksOf("docs/guide/migrate.md", string(page))
-	if err != nil || len(blocks) != 2 {
+	if err != nil || len(blocks) < 2 {
 		t.Fatalf("docs/guide/migrate.md has %d blocks: %v", len(blocks), err)
 	}
 
+	rehearses := func(b *block) bool { return strings.Contains(b.text, " --rehearse\nLIMIT") }
 	sites := strings.NewReplacer(" a b", " north south")
-	return sites.Replace(blocks[0].commands()[0]), sites.Replace(blocks[1].commands()[0]), string(text)
+	return sites.Replace(blocks[0].commands()[0]), sites.Replace(blocks[slices.IndexFunc(blocks, rehearses)].commands()[0]), string(text)
 }
 
 func TestMigrateWithoutLoad(t *testing.T) {
@@ -152,13 +187,15 @@ func TestMigrateWithoutLoad(t *testing.T) {
 	}{
 		{healthy, ask, 1, "LIMIT  Migrate only with a bandwidth limit."},
 		{healthy, ask + " --json", 1, `"shares": "port"`},
-		{healthy, "quorumwatch preflight migrate a1 a2", 3, "UNKNOWN"},
+		{healthy, "quorumwatch preflight migrate a2 b1", 3, "UNKNOWN"},
+		{healthy, "quorumwatch preflight migrate a1 a2 103", 1, "The login on a2 was not tried."},
+		{healthy, "quorumwatch preflight migrate a1 a2 300", 3, "vm:300 runs on b1, and not on a1"},
 		{degraded, ask, 2, "NO  Do not migrate now."},
 		{degraded, rehearsal, 2, "NO  The rehearsal did not start."},
 		{degraded, "set -- b1 100\n" + script, 1, ""},
-		{healthy, "set -- b1 100 102\n" + script, 1, "HA manages vm:102"},
+		{healthy, "set -- a2 103\n" + script, 1, "was not tried"},
 
-		{healthy, "quorumwatch preflight migrate north", 3, "accepts 2 arg"},
+		{healthy, "quorumwatch preflight migrate north", 3, "at least 2 arg"},
 		{healthy, "quorumwatch preflight migrate north east", 3, `no node or site is named "east"`},
 		{healthy, ask + " --up-to 1000", 3, "add --rehearse"},
 		{healthy, rehearsal + " --up-to 80", 3, "the unit is KiB/s"},
@@ -179,31 +216,57 @@ func TestMigrateWithoutLoad(t *testing.T) {
 	}
 }
 
+// TestMigrateOnNode: within a site, a healthy cluster gets its yes, and evacuate.sh obeys the answer.
+func TestMigrateOnNode(t *testing.T) {
+	t.Parallel()
+
+	w := newMigrationWorldOnNode(t)
+	_, _, script := migrationPage(t)
+
+	for _, test := range []struct {
+		command     string
+		status      int
+		text, calls string
+	}{
+		{"quorumwatch preflight migrate $NODE a2", 0, "YES  You can migrate 4 guests", ""},
+		{"REFUSE=1 quorumwatch preflight migrate $NODE a2", 2, "to a2 at 192.0.2.2 fails: Permission denied (publickey).", ""},
+		{"export REFUSE=1; set -- a2\n" + script, 1, "Permission denied", ""},
+		{"set -- a2 100 103\n" + script, 0, "", "migrate 103 a2 --online\nmigrate vm:100 a2\n"},
+		{"rm $WORK/qm; sleep() { :; }; set -- a2 101\n" + script, 1, "HA has not moved vm:101", "migrate vm:101 a2\n"},
+	} {
+		status, out := w.run(test.command)
+		if calls := string(w.file("qm")); status != test.status || !strings.Contains(out, test.text) || calls != test.calls {
+			t.Errorf("%s: exit status %d\n%s%s", test.command, status, calls, out)
+		}
+	}
+}
+
 // TestMigrateScript runs examples/evacuate.sh, with a rehearsal of one step.
 func TestMigrateScript(t *testing.T) {
 	tier.Long(t)
-	if _, err := exec.LookPath("jq"); err != nil && os.Getenv("CI") != "true" {
-		t.Skip("needs jq")
-	}
 
 	_, _, script := migrationPage(t)
-	script = "set -- b1 100 101\n" + strings.Replace(script, "--rehearse", "--rehearse --up-to 256 --step-time 2s", 1)
+	script = strings.Replace(script, "--rehearse", "--rehearse --up-to 256 --step-time 2s", 1)
 
 	// On a machine that stalls, the load arrives late, and the script rightly moves no guest.
 	for range 5 {
-		w := newMigrationWorld(t, checkertest.Healthy)
-		status, out := w.run(script)
+		w := newMigrationWorldOnNode(t)
+		status, out := w.run("set -- b1 103\n" + script)
 		calls := string(w.file("qm"))
 		if status != 0 && calls == "" {
 			t.Logf("exit status %d\n%s", status, out)
 			continue
 		}
 
-		const call = "migrate %d b1 --online --with-local-disks --bwlimit %d\n"
-		var one, other, first, second int
-		_, err := fmt.Sscanf(calls, call+call, &one, &first, &other, &second)
-		if err != nil || status != 0 || one != 100 || other != 101 || first != second || first < 200 || first > 230 {
+		var limit int
+		_, err := fmt.Sscanf(calls, "migrate 103 b1 --online --bwlimit %d\n", &limit)
+		if err != nil || status != 0 || limit < 200 || limit > 230 {
 			t.Errorf("exit status %d, %v\n%s%s", status, err, calls, out)
+		}
+
+		// HA would drop the limit.
+		if status, out := w.run("set -- b1 100\n" + script); status != 1 || !strings.Contains(out, "bwlimit: migration=") || string(w.file("qm")) != calls {
+			t.Errorf("with a guest of HA: exit status %d\n%s", status, out)
 		}
 
 		return

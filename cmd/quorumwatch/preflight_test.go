@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,8 +19,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
@@ -86,7 +89,7 @@ func examplePlacement() *placement.Cluster {
 	}
 	nowhere := placement.Reach{Limit: placement.Device}
 
-	return &placement.Cluster{
+	c := &placement.Cluster{
 		Policy:  placement.Conditional,
 		Workers: 4,
 		Nodes:   []placement.Node{{Name: "a1"}, {Name: "a2"}, {Name: "b1"}},
@@ -97,6 +100,9 @@ func examplePlacement() *placement.Cluster {
 			group("a2", placement.Unmanaged, nil, "vm:204", "ct:207"),
 		},
 	}
+	checkertest.Equip(c)
+
+	return c
 }
 
 // preflightAgents serves reports of three nodes under /healthy, /degraded and /mending. The last is degraded only once.
@@ -122,6 +128,9 @@ func preflightAgents() http.Handler {
 		report.HA.Placement = examplePlacement()
 		_ = json.NewEncoder(w).Encode(report) // The client reports a failure.
 	})
+	mux.HandleFunc("/{state}/api/v1/migration", func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(migrationFactsOf("a1")) // The client reports a failure.
+	})
 	mux.HandleFunc("/{state}/api/v1/trace", func(w http.ResponseWriter, _ *http.Request) {
 		record := lossyTrace(time.Second, 0)
 		record.Config = []byte(preflightConf)
@@ -129,4 +138,20 @@ func preflightAgents() http.Handler {
 	})
 
 	return mux
+}
+
+// migrationFactsOf returns the facts of the first of three nodes. Towards b1, link 0 shares the migration's port.
+func migrationFactsOf(node string) migrate.Facts {
+	on := func(port string) migrate.Carrier {
+		return migrate.Carrier{Name: port, Ports: []nic.Port{{Name: port, Speed: 10000}}}
+	}
+	links := map[int]migrate.Carrier{0: on("eno2"), 1: on("eno3")}
+
+	facts := migrate.Facts{Node: node, Settings: migrate.Settings{Origin: migrate.Read}, Hosts: map[string]netip.Addr{}, Jobs: []migrate.Job{}}
+	facts.Ways = map[string]migrate.Way{"a2": {Migration: on("eno1"), Links: links}, "b1": {Migration: on("eno2"), Links: links}}
+	for i, name := range []string{node, "a2", "b1"} {
+		facts.Hosts[name] = netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})
+	}
+
+	return facts
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	// setUp is what a migration takes besides its transfer: the logins, the start on the target, and the cleanup.
-	setUp = 8 * time.Second
+	setUp = 5 * time.Second
 
 	// haDelay is the mean time until the manager and then the LRM have taken up a request.
 	haDelay = proxmox.StatusRound

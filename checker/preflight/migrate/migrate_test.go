@@ -124,7 +124,7 @@ func TestAsk(t *testing.T) {
 		limit         Rate
 		text          string
 	}{
-		{"own ports within a site", "a1 a2", func(scene) {}, yes, 0, "YES  You can migrate 4 guests from a1 to a2, in at least 98 s."},
+		{"own ports within a site", "a1 a2", func(scene) {}, yes, 0, "YES  You can migrate 4 guests from a1 to a2, in at least 87 s."},
 		{"a node and its site", "a1 a", func(scene) {}, yes, 0, "to a2 at 10.9.0.2"},
 		{"own ports between sites", "a b", func(scene) {}, unknown, 0, "has its own port; a shared line is unknown"},
 		{"no sites", "a1 a2", func(s scene) { s.Cluster.Nodes[0].Site, s.Cluster.Nodes[1].Site = "", "" }, unknown, 0, "--rehearse"},

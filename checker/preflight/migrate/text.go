@@ -289,6 +289,9 @@ func (a *Answer) tips() (tips []tip) {
 	}
 	for _, c := range a.Commands {
 		tips = append(tips, tip{c.Label(), c.Command})
+		if c.Node == "" {
+			tips = append(tips, tip{text: "These requests return at once. 'ha-manager status' shows when the guests have arrived."})
+		}
 	}
 
 	if a.Next != "" {

@@ -2,6 +2,7 @@ package rehearse_test
 
 import (
 	"io"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -138,7 +139,12 @@ func TestRealSeparateNetworks(t *testing.T) {
 	if a := w.ask("a1", "a1", "b1"); a.Verdict != preflight.Unknown || a.Network.Interface != "mig" {
 		t.Error("before a rehearsal, the line behind the interface mig must be unknown")
 	}
-	if a := w.ask("a1", "a1", "b1", "--rehearse"); a.Verdict != preflight.Yes {
+
+	// These nodes have no list of guests, which is the one thing that the answer may lack.
+	lacks := func(c preflight.Check) bool {
+		return c.Topic != "guests" && c.Mark != preflight.Fine && c.Mark != preflight.Note
+	}
+	if a := w.ask("a1", "a1", "b1", "--rehearse"); a.Verdict > preflight.Conditional || a.Limit > 0 || slices.ContainsFunc(a.Checks, lacks) {
 		t.Error("the answer is not yes")
 	}
 

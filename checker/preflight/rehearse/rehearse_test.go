@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -83,7 +84,12 @@ func (s *simulated) Err() error {
 
 func (s *simulated) Close() { s.closed = true }
 
-var sample = sync.OnceValue(func() *checker.Report { return checkertest.Report(time.Now(), checkertest.Healthy, 3, 1) })
+var sample = sync.OnceValue(func() *checker.Report {
+	r := checkertest.Report(time.Now(), checkertest.Healthy, 3, 1)
+	checkertest.Equip(r.HA.Placement)
+
+	return r
+})
 
 // healthy returns a new report of a1, a2 and b1 with one link. Paths[1] leads to b1.
 func healthy() *checker.Report {
@@ -147,10 +153,12 @@ func (s *simulated) rehearse(t *testing.T) (a *migrate.Answer, lastSent time.Dur
 		s.start = time.Now()
 		r := healthy()
 
-		c, err := migrate.New(r, &migrate.Facts{Settings: migrate.Settings{Origin: migrate.Read}}, "a1", "b1", s.start)
+		facts := &migrate.Facts{Settings: migrate.Settings{Origin: migrate.Read}, Hosts: map[string]netip.Addr{"b1": netip.IPv6Loopback()}}
+		c, err := migrate.New(r, facts, "a1", "b1", s.start)
 		if err != nil {
 			t.Fatal(err)
 		}
+		c.TryLogins(func(plans []migrate.Plan) []error { return make([]error, len(plans)) })
 
 		a = c.Conclude(rehearse.Run(ctx, rehearse.Config{
 			Plan: migrate.Plan{
