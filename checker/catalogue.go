@@ -153,7 +153,7 @@ var catalogue = append([]Entry{
 	{Code: topology.AddressUnresolved, Severity: Warning, Delay: settle, Advice: "put the name into /etc/hosts on every node; while every node is a member, you can also replace it by the address"},
 	{Code: topology.AddressDuplicate, Severity: Warning, Advice: "give each its own address"},
 	{Code: topology.AddressNotLocal, Severity: Warning, Delay: 2 * time.Second, Advice: "bring the interface up or correct the file: `ip -br addr`"},
-}, slices.Concat(deviceEntries, haEntries, hostEntries, lintEntries())...)
+}, slices.Concat(deviceEntries, haEntries, hostEntries, guestEntries, lintEntries())...)
 
 // lintEntries returns the entries for the rules of package lint. They have no delay: such a finding holds until its cause is fixed.
 func lintEntries() []Entry {

@@ -45,3 +45,15 @@ var hostEntries = []Entry{
 	{Code: codeDisk, Severity: Critical, Advice: "on that node: `df -h /var/lib` and `dmesg`"},
 	{Code: codeStorage, Severity: Critical, Advice: "on that node: `grep /mnt/pve /proc/mounts` and `systemctl status pvestatd`"},
 }
+
+// The codes of findings about guests.
+const (
+	CodeLowReserve  = "low-reserve"
+	CodeReplication = "replication-failing"
+)
+
+// guestEntries is the part of the catalogue about guests.
+var guestEntries = []Entry{
+	{Code: CodeLowReserve, Severity: Info, Advice: "give the other nodes what the guest needs, or keep it on nodes that suit it with a strict HA rule"},
+	{Code: CodeReplication, Severity: Warning, Advice: "on that node, `pvesr status` shows the error; after a fence the guest loses all that is newer than its replica"},
+}

@@ -76,6 +76,24 @@ type ResetCost struct {
 	Restarts int       `json:"restarts"`           // HA services that start again elsewhere
 	Stuck    int       `json:"stuck"`              // HA services that cannot start anywhere
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
+
+	// Short counts further HA services that HA starts, but perhaps on a node with too little memory.
+	Short int `json:"short_of_memory,omitempty"`
+
+	// FromReplica counts those of Restarts that start from a replica, and ReplicaAge is the age of the oldest one at the cut.
+	FromReplica int     `json:"from_replica,omitempty"`
+	ReplicaAge  Seconds `json:"replica_age,omitempty"`
+}
+
+// Caveats returns what follows the number of restarts: clauses about missing data and memory, each after a comma.
+func (t ResetCost) Caveats() (text string) {
+	if t.FromReplica > 0 {
+		text += ", of which " + ReplicaClause(t.FromReplica, t.ReplicaAge.Duration())
+	}
+	if t.Short > 0 {
+		text += fmt.Sprintf(", and %d may find too little memory", t.Short)
+	}
+	return text
 }
 
 // String describes the resets, such as "b1 and b2 will be fenced in 61 to 70 s: 14 guests go down, HA restarts 9".
@@ -111,6 +129,7 @@ func (t ResetCost) guestsText() (text string) {
 	if t.Restarts > 0 {
 		text += fmt.Sprintf(", HA restarts %d", t.Restarts)
 	}
+	text += t.Caveats()
 	if t.Stuck > 0 {
 		text += fmt.Sprintf(", %d cannot start anywhere", t.Stuck)
 	}

@@ -55,6 +55,10 @@ type Input struct {
 	// Management has the paths to the management addresses of nodes that are silent on all links, by node.
 	Management map[uint32]tcpprobe.Path
 
+	// These follow from Proxmox and the last Report, and are a moment old.
+	Reserves            []Reserve
+	FailingReplications []FailingReplication
+
 	// A link that steadily loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 

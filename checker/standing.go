@@ -41,6 +41,9 @@ type ClusterStatus struct {
 	Next       []NextFailure `json:"next"`
 	SpareNodes int           `json:"spare_nodes"` // how many arbitrary nodes may certainly fail at once
 
+	// Reserves says for the nodes and sites in Next whether the others can carry HA's guests, the weakest first.
+	Reserves []Reserve `json:"reserves,omitempty"`
+
 	// SinglePoints are the names of the failures in Next after which no node has quorum.
 	SinglePoints []string `json:"single_points,omitempty"`
 

@@ -36,6 +36,7 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 		Lapses:      found.lapses,
 		Instruction: instruction,
 		Next:        []checker.NextFailure{},
+		Reserves:    facts.Reserves(f),
 		Present:     next.Present,
 		Ports:       f.In.Ports,
 		Ceph:        next.Ceph,

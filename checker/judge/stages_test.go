@@ -162,6 +162,10 @@ var troubles = []func(*scene){
 	func(s *scene) { withMargin(s, 900*time.Millisecond, time.Second, margin.Window{Spells: 3}) },
 
 	editing(func(in *checker.Input) {
+		in.Reserves = []checker.Reserve{{Name: "site b", Holds: checker.No, Stranded: 1, Guest: "vm:100"}}
+		in.FailingReplications = []checker.FailingReplication{{Source: "a1", Jobs: 1, Guest: "vm:100"}}
+	}),
+	editing(func(in *checker.Input) {
 		in.Paths[0].Flows = stats.FlowLoss{Faulty: 1, Of: 4, Loss: 1}
 		in.Paths[1].Flows = stats.FlowLoss{Faulty: 3, Of: 4, Loss: 1, Filtered: true}
 	}),

@@ -111,8 +111,8 @@ func conditionHeadline(c describe.Condition) facts.Headline {
 func (s *situation) safeHeadline() facts.Headline {
 	h := s.Standing.Status.Headline
 
-	if !describe.HALapse(s.Facts).IsZero() { // The guests of a lost node would stay down.
-		h.Reason = format.TextOf(facts.SurvivalText(s.Standing.Prospect, s.Standing.OneLinkAccepted, "quorum"))
+	if !describe.HALapse(s.Facts).IsZero() || !facts.GuestsSurvive(s.Facts) { // The guests of a lost node may stay down.
+		h.Reason = format.TextOf(facts.SurvivalText(s.Standing.Prospect, s.Standing.OneLinkAccepted, "quorum", facts.LowReserve(s.Facts)))
 	}
 	for _, text := range slices.Backward(s.lapses) {
 		h.Reason = format.Textf("%s; %s", text, h.Reason)

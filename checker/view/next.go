@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ type Next struct {
 	Note    string // "failing now"; may be empty
 	Now     string
 	Guests  string // how many go down; "": none, or unknown
+	Reserve string // whether the others can carry them; "": there is nothing to carry, or that is unknown
 	Healthy string // "": the same as Now
 
 	Down    int // is the number of guests that go down, with those of the present cut
@@ -49,10 +51,11 @@ func nextFailures(r *checker.Report) (rows []Next) {
 			Guests: guestsDown(&cost, going),
 			Down:   f.Now.Guests + going.Guests,
 
+			Reserve:  reserveOf(r, group),
 			Harmless: f.Now.Harmless(),
 		}
 		if len(f.Now.Keeps)+len(f.Now.Undecided) > 0 {
-			row.Managed = cost.Managed + going.Restarts
+			row.Managed = cost.Managed + going.Restarts + going.Short
 		}
 		if f.Healthy.Text != f.Now.Text {
 			row.Healthy = sentenceAbout(r, f.Healthy.Text)
@@ -70,6 +73,43 @@ func nextFailures(r *checker.Report) (rows []Next) {
 	}
 
 	return rows
+}
+
+// Cost returns all sentences about the present cost.
+func (n Next) Cost() string {
+	return strings.Join(withoutEmpty([]string{n.Now, n.Guests, n.Reserve}), " ")
+}
+
+// reserveOf words the weakest reserve of some failures, and their oldest replica.
+func reserveOf(r *checker.Report, group []*checker.NextFailure) string {
+	var weakest *checker.Reserve
+	oldest := &checker.Reserve{}
+	for i := range r.Standing.Reserves {
+		reserve := &r.Standing.Reserves[i]
+		if !slices.ContainsFunc(group, func(f *checker.NextFailure) bool { return f.Name == reserve.Name }) {
+			continue
+		}
+
+		weakest = cmp.Or(weakest, reserve)
+		if reserve.FromReplica > 0 && (oldest.FromReplica == 0 || reserve.OldestReplica.Before(oldest.OldestReplica)) {
+			oldest = reserve
+		}
+	}
+	if weakest == nil {
+		return ""
+	}
+
+	guests := "HA's guests"
+	if len(group) > 1 {
+		guests += " of " + weakest.Name
+	}
+
+	replicas := checker.ReplicaClause(oldest.FromReplica, r.At.Sub(oldest.OldestReplica))
+	if replicas != "" && oldest != weakest {
+		replicas = "of the guests of " + oldest.Name + ", " + replicas
+	}
+
+	return sentencesAbout(r, weakest.Memory(guests), weakest.Hindrance(), replicas, weakest.Gaps())
 }
 
 // alikeFailures groups the failures of one kind that have the same result. It leaves out a line that has the result of
@@ -173,7 +213,7 @@ func goingDown(r *checker.Report) checker.ResetCost {
 
 // guestsDown words how many guests go down with a failure and the present cut.
 func guestsDown(c *checker.FailureCost, going checker.ResetCost) string {
-	down, managed := c.Guests+going.Guests, c.Managed+going.Restarts
+	down, managed := c.Guests+going.Guests, c.Managed+going.Restarts+going.Short
 	if down == 0 {
 		return ""
 	}

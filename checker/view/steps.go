@@ -104,6 +104,7 @@ func happening(r *checker.Report, o *presentCut) []Step {
 		}
 		if t.Complete {
 			last.Text += fmt.Sprintf(": %d %s down, HA restarts %d", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"), t.Restarts)
+			last.Text += t.Caveats()
 		}
 		last.Text += "."
 	}

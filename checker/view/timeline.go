@@ -146,8 +146,8 @@ func (c *Timeline) addResets(r *checker.Report, o *presentCut) {
 	reset.Text += "."
 	c.Predicted = append(c.Predicted, reset)
 
-	if cost.Complete && cost.Restarts+cost.Stuck > 0 {
-		text := fmt.Sprintf("HA restarts %s on other nodes.", format.Count(cost.Restarts, "guest"))
+	if cost.Complete && cost.Restarts+cost.Short+cost.Stuck > 0 {
+		text := fmt.Sprintf("HA restarts %s on other nodes%s.", format.Count(cost.Restarts, "guest"), cost.Caveats())
 		if cost.Stuck > 0 {
 			text += fmt.Sprintf(" %d cannot start anywhere.", cost.Stuck)
 		}

@@ -72,11 +72,20 @@ func (m *haState) resetCost(f *Facts, fences []nodeFence) *checker.ResetCost {
 	cost.In = until(resets, f.Now)
 	cost.Restarts = countGuests(cost, m.blast.blast.Moves)
 	cost.Stuck = countGuests(cost, m.blast.blast.Stuck)
+	cost.Short = countGuests(cost, m.blast.blast.Short)
 	cost.Complete = m.blast.blast.Known
 
 	if len(o.Keeps) == 0 && len(o.Undecided) == 0 { // No node can restart them.
-		cost.Stuck += cost.Restarts
-		cost.Restarts = 0
+		cost.Stuck += cost.Restarts + cost.Short
+		cost.Restarts, cost.Short = 0, 0
+		return cost
+	}
+
+	for _, move := range m.blast.blast.Moves {
+		if !move.Replica.IsZero() {
+			cost.FromReplica++
+			cost.ReplicaAge = max(cost.ReplicaAge, checker.Seconds(o.Since.Sub(move.Replica)))
+		}
 	}
 	return cost
 }

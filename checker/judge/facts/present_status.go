@@ -75,7 +75,7 @@ func statusOfProspect(p *whatif.Prospect, oneLinkAccepted bool) prospectStatus {
 		remarks = append(slices.Clip(remarks), p.Unexamined)
 	}
 
-	return status(checker.Safe, checker.ReasonNone, SurvivalText(p, oneLinkAccepted, "the cluster"), strings.Join(remarks, ", and "))
+	return status(checker.Safe, checker.ReasonNone, SurvivalText(p, oneLinkAccepted, "the cluster", ""), strings.Join(remarks, ", and "))
 }
 
 // firstFaults joins as many faults as a headline can have, and counts the others.
@@ -101,13 +101,31 @@ func ifFails(f *checker.NextFailure) string {
 	return text
 }
 
-// SurvivalText words what a safe cluster survives, and the part of the network that would stop it. who is the subject.
-func SurvivalText(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
-	hosts, limited := survivesHosts(p, who)
-	if oneLinkAccepted {
-		return hosts
+// SurvivalText words what a safe cluster survives, and the part of the network that would stop it. who is the subject,
+// and weakPoint another clause for its "but", or "".
+func SurvivalText(p *whatif.Prospect, oneLinkAccepted bool, who, weakPoint string) string {
+	text, limited := survivesHosts(p, who)
+
+	var network string
+	if !oneLinkAccepted {
+		network = fatalParts(p)
 	}
 
+	for _, clause := range []string{network, weakPoint} {
+		switch {
+		case clause == "":
+		case limited:
+			text += ", and " + clause
+		default:
+			text, limited = text+", but "+clause, true
+		}
+	}
+
+	return text
+}
+
+// fatalParts returns a clause about the parts of the network whose failure leaves no node with quorum, or "".
+func fatalParts(p *whatif.Prospect) string {
 	var fatal []string
 	for _, kind := range []whatif.Element{whatif.ElementLink, whatif.ElementLine, whatif.ElementSwitch, whatif.ElementPort} {
 		for i := range p.Next {
@@ -121,15 +139,10 @@ func SurvivalText(p *whatif.Prospect, oneLinkAccepted bool, who string) string {
 		}
 	}
 	if len(fatal) == 0 {
-		return hosts
+		return ""
 	}
 
-	joint := ", but "
-	if limited {
-		joint = ", and "
-	}
-
-	return hosts + joint + format.Few(fatal) + format.Plural(len(fatal), " is a single point", " are single points") + " of failure"
+	return format.Few(fatal) + format.Plural(len(fatal), " is a single point", " are single points") + " of failure"
 }
 
 // survivesHosts words which nodes and sites may fail, and reports whether some must not.

@@ -31,7 +31,7 @@ var All = []Rule{
 	inCluster(ruleDistance), inCluster(ruleMargin), inCluster(Forecast),
 
 	// Proxmox VE.
-	inCluster(ruleFence), inCluster(ruleProxmox),
+	inCluster(ruleFence), inCluster(ruleProxmox), inCluster(ruleReserve), inCluster(ruleReplication),
 }
 
 // inCluster returns a rule that says nothing about hosts without Corosync.

@@ -3,10 +3,12 @@ package metrics_test
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -150,5 +152,31 @@ func TestCutWithoutOutcome(t *testing.T) {
 			t.Error(err)
 		}
 		r.Findings = nil
+	}
+}
+
+// TestReserves checks that a reserve has only the metrics whose values are known.
+func TestReserves(t *testing.T) {
+	r := load(t, "../../testdata/cut.json")
+	r.Standing.Reserves = []checker.Reserve{
+		{Kind: "site", Name: "site a", Holds: checker.No, Needed: 9, Available: 5, FromReplica: 1, OldestReplica: r.At.Add(-time.Minute)},
+		{Kind: "node", Name: "node b1"},
+	}
+
+	families, err := registry(r).Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var got []string
+	for _, family := range families {
+		if name, found := strings.CutPrefix(family.GetName(), "quorumwatch_reserve_"); found {
+			for _, m := range family.GetMetric() {
+				got = append(got, fmt.Sprint(name, "=", m.GetGauge().GetValue()))
+			}
+		}
+	}
+	if want := "available_bytes=5 needed_bytes=9 replica_age_seconds=60 sufficient=0"; strings.Join(got, " ") != want {
+		t.Errorf("got %v", got)
 	}
 }

@@ -245,7 +245,7 @@ func (d *Document) Addresses() (out []netip.Addr) {
 
 // New returns the document of a Report with its history.
 func New(r *checker.Report, past page.Past) (*Document, error) {
-	d := &Document{Schema: SchemaVersion, Made: r.At, Version: r.Software, Report: r}
+	d := &Document{Schema: SchemaVersion, Made: r.At, Version: r.Software, Report: withoutSizes(r)}
 	step := 15 * time.Minute
 	if len(r.Paths) > manyPaths {
 		step = time.Hour
@@ -267,6 +267,20 @@ func New(r *checker.Report, past page.Past) (*Document, error) {
 		paths = append(paths, Series{Peer: &r.Paths[i].Peer, Link: r.Paths[i].Link})
 	}
 	return d, cmp.Or(add(24*time.Hour, 3*time.Minute, make([]Series, 1)), add(10*time.Minute, history.Step, make([]Series, 1)), add(24*time.Hour, step, paths))
+}
+
+// withoutSizes returns a Report without the sizes, storages and networks of single guests and nodes. The reserves sum them up.
+func withoutSizes(r *checker.Report) *checker.Report {
+	if r.HA == nil || r.HA.Placement == nil {
+		return r
+	}
+
+	out := *r
+	out.HA = new(*r.HA)
+	out.HA.Placement = new(*r.HA.Placement)
+	out.HA.Placement.Demands, out.HA.Placement.Offers = nil, nil
+
+	return &out
 }
 
 // Cluster returns the name of the cluster; "" for hosts without Corosync.

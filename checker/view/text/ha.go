@@ -35,7 +35,7 @@ func (p *printer) resetCost() {
 	if t.In != nil {
 		text += ", in " + until(*t.In)
 	}
-	text += fmt.Sprintf("; guests on them: %d, starting again elsewhere: %d", t.Guests, t.Restarts)
+	text += fmt.Sprintf("; guests on them: %d, starting again elsewhere: %d", t.Guests, t.Restarts) + t.Caveats()
 	if t.Stuck > 0 {
 		text += fmt.Sprintf(", unable to start elsewhere: %d", t.Stuck)
 	}

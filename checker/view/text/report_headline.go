@@ -26,7 +26,7 @@ func (p *printer) nextFailures() {
 			p.line("NEXT      if this fails, as predicted from the present state:")
 		}
 
-		text := strings.TrimSpace(row.Now + " " + row.Guests)
+		text := row.Cost()
 		if row.Worse {
 			text += " When healthy: " + row.Healthy
 		}

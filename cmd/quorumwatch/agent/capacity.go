@@ -16,11 +16,17 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
-// inventoryFor is how long the inventory of a running node counts after its agent has last confirmed it.
-const inventoryFor = time.Minute
+const (
+	// inventoryFor is how long the inventory of a running node counts after its agent has last confirmed it.
+	inventoryFor = time.Minute
 
-// capacity joins what /etc/pve says about guests and nodes with the inventories of all nodes. That is a task of its own,
-// because it takes long with many guests. It works only when the judge has news for it.
+	// restPerGuest is how long reserves are kept for each guest of the cluster, unless a node comes or goes. Those of 5,000
+	// guests take half a second of CPU time.
+	restPerGuest = 40 * time.Millisecond
+)
+
+// capacity joins what /etc/pve says about guests and nodes with the inventories of all nodes, and computes the reserves.
+// That is a task of its own, because it takes long with many guests. It works only when the judge has news for it.
 type capacity struct {
 	log  zerolog.Logger
 	wake signal
@@ -33,8 +39,11 @@ type capacity struct {
 	exchange mesh.Exchange
 	sent     capacityNews
 
-	// Only the task uses this. The key is the node.
-	parsed map[uint32]parsedInventory
+	// Only the task uses these.
+	parsed     map[uint32]parsedInventory // The key is the node.
+	reserves   []checker.Reserve
+	reservesAt time.Time
+	nodes      []placement.Node // The reserves are those of these nodes.
 }
 
 // capacityNews has what must change for a new capacityJob.
@@ -42,6 +51,7 @@ type capacityNews struct {
 	placedAt  time.Time
 	inventory *proxmox.Inventory
 	documents int
+	next      *checker.NextFailure // It is the first one. Reports share the list until it changes.
 }
 
 // capacityJob is the input of the task.
@@ -58,6 +68,9 @@ type capacityResult struct {
 	demands     []placement.Demand
 	offers      []placement.Offer
 	deviceGuest string
+
+	reserves []checker.Reserve
+	failing  []checker.FailingReplication
 }
 
 // applyTo returns a copy of c that has the result.
@@ -78,6 +91,7 @@ type parsedInventory struct {
 func (c *capacity) complete(in *checker.Input) {
 	if result := c.newest.Load(); result != nil && in.Proxmox.Placement != nil {
 		in.Proxmox.Placement = result.applyTo(in.Proxmox.Placement)
+		in.Reserves, in.FailingReplications = result.reserves, result.failing
 	}
 }
 
@@ -86,6 +100,9 @@ func (j *judgeTask) feedCapacity(rep *checker.Report, pve *proxmox.Snapshot) {
 	c := j.capacity
 
 	news := capacityNews{placedAt: pve.PlacedAt, inventory: pve.Inventory, documents: c.exchange.Changes}
+	if s := rep.Standing; s != nil && len(s.Next) > 0 {
+		news.next = &s.Next[0]
+	}
 	if news == c.sent {
 		return
 	}
@@ -132,7 +149,24 @@ func (c *capacity) work(job *capacityJob) {
 		}
 	}
 
+	result.failing = checker.FailingReplications(joined)
+
+	// The Report's placement also knows which daemons of HA do not work.
+	if r := job.report; r.Standing != nil && r.HA != nil && r.HA.Placement != nil {
+		result.reserves = c.renewReserves(r, result.applyTo(r.HA.Placement))
+	}
+
 	c.newest.Store(result)
+}
+
+// renewReserves returns the reserves of the next failures in a Report. It computes them again if that is due.
+func (c *capacity) renewReserves(r *checker.Report, placed *proxmox.Placement) []checker.Reserve {
+	recent := r.At.Sub(c.reservesAt) < time.Duration(len(placed.Demands))*restPerGuest
+	if !recent || len(c.reserves) == 0 || !slices.Equal(c.nodes, placed.Nodes) {
+		c.reserves, c.reservesAt, c.nodes = checker.Reserves(r.Standing.Next, placed), r.At, placed.Nodes
+	}
+
+	return c.reserves
 }
 
 // documentOf returns an inventory as the other nodes get it, or nil. The states of the replicas are left out if there are

@@ -2,7 +2,6 @@ package top
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
@@ -52,7 +51,7 @@ func (x *screen) nextFailures(rows []view.Next, limit int, details bool) {
 			names = append(names, text.Fold("("+row.Note+")", nameWidth)...)
 		}
 
-		texts := text.Fold(strings.TrimSpace(row.Now+" "+row.Guests), textWidth)
+		texts := text.Fold(row.Cost(), textWidth)
 		if row.Healthy != "" && row.Mark != "" && details {
 			texts = append(texts, text.Fold("When healthy: "+row.Healthy, textWidth)...)
 		}

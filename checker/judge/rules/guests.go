@@ -1,0 +1,62 @@
+package rules
+
+import (
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// ruleReserve reports the failure after which HA has the most guests that fit nowhere, or else that may not restart. It is
+// a weak point like a single link, and no fault.
+func ruleReserve(f *facts.Facts) []checker.Finding {
+	reserves := facts.Reserves(f)
+	if len(reserves) == 0 || reserves[0].Guest == "" {
+		return nil
+	}
+
+	worst := &reserves[0]
+	found := checker.Finding{
+		Code:     checker.CodeLowReserve,
+		Severity: checker.Info,
+		Subject:  facts.ReserveSubject,
+		Title:    format.Textf("if %s fails, %s", worst.Name, worst.Hindrance()),
+		Evidence: format.Values{"failure": worst.Name, "guests": worst.Guests, "stranded": worst.Stranded, "doubtful": worst.Doubtful},
+	}
+
+	var others []string
+	for i := range reserves[1:] {
+		if r := &reserves[1+i]; r.Guest != "" {
+			others = append(others, r.Name)
+		}
+	}
+	if len(others) > 0 {
+		addDetail(&found, "guests of %s are also at stake", format.Few(others))
+	}
+
+	return []checker.Finding{found}
+}
+
+// ruleReplication reports each node whose replication keeps failing.
+func ruleReplication(f *facts.Facts) (all []checker.Finding) {
+	for _, r := range f.In.FailingReplications {
+		found := checker.Finding{
+			Code:     checker.CodeReplication,
+			Severity: checker.Warning,
+			Subject:  r.Source,
+			Title:    format.Textf("the replication of %s from %s to %s has failed %d times in a row", r.Guest, r.Source, r.Node, r.Failures),
+			Evidence: format.Values{"guest": r.Guest, "target": r.Node, "failures": r.Failures, "jobs": r.Jobs},
+		}
+
+		if r.Synced.IsZero() {
+			addDetail(&found, "it has never made a replica")
+		} else {
+			addDetail(&found, "the replica is %s old", format.Rough(max(f.Now.Sub(r.Synced), 0)))
+		}
+		if r.Jobs > 1 {
+			addDetail(&found, "%d jobs of %s keep failing", r.Jobs, r.Source)
+		}
+		all = append(all, found)
+	}
+
+	return all
+}
