@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -129,6 +130,12 @@ func (d *Demo) addAgent(n *simulation.Node) {
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
 	c.Proxmox = d.pve.node(n.Node, d.cluster.Driver.Daemon(n.ID))
 	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device} // Each link and the device's path have a port of their own.
+	if ring := c.LocalAddrs; d.stage.migration.IsValid() {
+		c.LocalAddrs = func() ([]netip.Addr, error) {
+			addrs, err := ring()
+			return append(addrs, d.stage.migrationAddress(n.Node)), err
+		}
+	}
 	c.Log = d.config.Log.With().Str("node", n.Name).Logger()
 	if d.tour() != nil {
 		c.Settings.Receivers = []alerts.Config{d.inbox.receiver()}

@@ -125,26 +125,38 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 			id++
 		}
 	}
-	s.Placement, s.PlacedAt, s.HAVersion = placementOf(&s), now, "5.2.0"
+	rule, affinity := n.pve.hostsOnly(s.Services)
+	s.Rules, s.Inventory = []proxmox.Rule{rule}, inventory
+	s.Placement, s.PlacedAt, s.HAVersion = n.pve.placementOf(&s), now, "5.2.0"
+	s.Placement.Affinities = []placement.Affinity{affinity}
 	return s
 }
 
-// placementOf returns the guests of a Snapshot, all of which can run on any node.
-func placementOf(s *proxmox.Snapshot) *proxmox.Placement {
+// placementOf returns the guests of a Snapshot with their sizes, and what the nodes have left.
+func (p *pve) placementOf(s *proxmox.Snapshot) *proxmox.Placement {
 	c := &proxmox.Placement{Policy: placement.Conditional, Workers: 2}
 	for _, n := range s.Nodes {
 		c.Nodes = append(c.Nodes, placement.Node{Name: n.Name, Away: n.Online == proxmox.No && s.Quorate == proxmox.Yes})
 	}
 
 	var grouper placement.Grouper
+	used := map[string]int64{}
 	for _, g := range s.Guests {
 		sid, situation := g.SID(), placement.Situation{Node: g.Node}
 		if slices.ContainsFunc(s.Services, func(v proxmox.Service) bool { return v.SID == sid }) {
 			situation.State = placement.Started
 		}
 		grouper.Add(sid, situation)
+
+		demand := demandOf(g)
+		c.Demands = append(c.Demands, demand)
+		used[g.Node] += demand.Used
 	}
 	c.Guests = grouper.Groups
+
+	for _, n := range s.Nodes {
+		c.Offers = append(c.Offers, p.offerOf(n.Name, used[n.Name]))
+	}
 
 	return c
 }
