@@ -196,16 +196,12 @@ type FailingReplication struct {
 	placement.Replica
 }
 
-// keepsFailing is the number of failed runs in a row. Proxmox VE makes the third one a quarter of an hour after the first
-// (ReplicationState.pm job_status).
-const keepsFailing = 3
-
 // FailingReplications returns those of the nodes that run.
 func FailingReplications(c *proxmox.Placement) (all []FailingReplication) {
 	failing := map[string][]placement.Replica{}
 	for i := range c.Demands {
 		for _, r := range c.Demands[i].Replicas {
-			if r.Failures >= keepsFailing && !r.Disabled {
+			if r.Failures >= proxmox.ReplicationKeepsFailing && !r.Disabled {
 				failing[c.Demands[i].ID] = append(failing[c.Demands[i].ID], r)
 			}
 		}

@@ -58,7 +58,7 @@ func TestReserves(t *testing.T) {
 		"the sum suffices, but no node": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Demands[5].Memory = 20 << 30 },
 			"node n3 no; they need 24 GiB, and the other nodes have 32 GiB available; " +
-				"guest vm:105 fits nowhere else: it needs 20 GiB of memory, and n1 has 16 GiB left",
+				"guest vm:105 fits nowhere else: it needs 20 GiB of memory, and 16 GiB are left on n1",
 		},
 		"HA may choose the wrong node": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Offers[2].Host.Bridges = nil },
@@ -66,7 +66,7 @@ func TestReserves(t *testing.T) {
 		},
 		"a node without an agent": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Offers[2].Host = nil },
-			"node n1 unknown; " + plenty + "; not checked: bridges and CPU types",
+			"node n1 unknown; " + plenty + "; not checked: bridges and CPU type",
 		},
 		"a node that does not report": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Offers[2].Memory = nil },

@@ -15,6 +15,10 @@ import (
 // ReplicationStateFile is where a node keeps the state, below its root.
 const ReplicationStateFile = "var/lib/pve-manager/pve-replication-state.json"
 
+// ReplicationKeepsFailing is a number of failed runs in a row. Proxmox VE makes the third one a quarter of an hour after the
+// first (ReplicationState.pm job_status).
+const ReplicationKeepsFailing = 3
+
 // ReplicationRun is the latest run of a replication job. Proxmox VE keeps no earlier ones.
 type ReplicationRun struct {
 	// Guest is the id of the guest.

@@ -44,7 +44,7 @@ type Answer struct {
 	Incident string   `json:"incident,omitempty"`  // the key of the worst open incident, after a no or an unknown
 	Page     string   `json:"page,omitempty"`      // the URL of that incident
 
-	// First is what to do before any guest migrates.
+	// First is what to do before any guest migrates. The answer may then have a further step.
 	First string `json:"first,omitempty"`
 
 	// Commands migrate the guests that Next does not.
@@ -161,7 +161,7 @@ func (a *Answer) advice() (lines []string) {
 	if len(a.Stays) > 0 {
 		add("Stays: %s", format.Few(a.Stays))
 	}
-	add("First: %s", a.First)
+	add("First, and then ask again: %s", a.First)
 	for _, c := range a.Commands {
 		lines = append(lines, c.Label()+": "+c.Command)
 	}

@@ -179,7 +179,13 @@ func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, reported 
 			p.Placement.Demands = append(p.Placement.Demands, offered.demandOf(g, n, reported.guests[g.ID]))
 		}
 	}
+	if len(p.Placement.Demands) > maxDemands {
+		p.Placement.Demands = nil
+	}
 }
+
+// maxDemands is the number of guests above which their sizes stay unknown. The commands refuse a report with a much longer list.
+const maxDemands = 8000
 
 // groupGuests returns the guests that may run, by where they could start.
 func (p *pass) groupGuests(s *proxmox.Snapshot, offered *offers, known map[int]guest) []proxmox.GuestGroup {

@@ -20,11 +20,12 @@ func Reserves(f *Facts) []checker.Reserve {
 	return f.In.Reserves
 }
 
-// GuestsSurvive reports whether HA is known to restart its guests after each failure of a node or a site that leaves quorum.
+// GuestsSurvive reports whether HA is known to restart its guests after each failure of a node or a site that leaves quorum,
+// whichever nodes it chooses.
 func GuestsSurvive(f *Facts) bool {
 	next := f.Standing.Prospect.Next
 	for i := range next {
-		holds := func(r checker.Reserve) bool { return r.Name == next[i].Name && r.Holds == checker.Yes }
+		holds := func(r checker.Reserve) bool { return r.Name == next[i].Name && r.Holds == checker.Yes && !r.Tight }
 		if checker.NeedsReserve(&next[i]) && !slices.ContainsFunc(f.In.Reserves, holds) {
 			return false
 		}

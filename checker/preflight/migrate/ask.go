@@ -163,6 +163,9 @@ func (c *Case) weigh(a *Answer) {
 	if danger == "" && harmed {
 		danger = "Corosync suffered during an earlier migration over this network."
 	}
+	if r := c.rehearsed(); danger == "" && r != nil && r.Harmed {
+		danger = "Corosync suffered during " + r.when() + "."
+	}
 
 	switch {
 	case danger == "" && c.rehearsedFreely():

@@ -64,6 +64,11 @@ func TestMoves(t *testing.T) {
 		{"two addresses", "", addresses(2), no, "a2 has 2 addresses"},
 		{"ssh", "", func(s scene) { s.refusals["a2"] = errors.New("Host key verification failed.") }, no, "Host key verification failed.\n"},
 
+		{"a rehearsal did harm", "", func(s scene) {
+			s.Rehearsals = []Result{{Source: "a1", Target: "a2", At: now, Rate: 10 * MiB, Harmed: true}}
+		},
+			but, "LIMIT  Migrate with at most 9 MiB/s"},
+
 		{"failures", "", failed("a2", time.Hour), but, "The last 40 migrations to a2 failed (guest 100, 17 Dec 15:30 UTC): no way."},
 		{"failures without a target", "", failed("", time.Hour), but, "The last 40 migrations failed"},
 		{"old failures", "", failed("a2", 48*time.Hour), yes, "The last 40 migrations to a2 failed"},

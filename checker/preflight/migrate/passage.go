@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Judge returns the function with which a preflight.State asks about the migrations that empty a node. It gives the worst
@@ -56,7 +57,8 @@ func (c *Case) passage(t preflight.Traffic) preflight.Passage {
 		a.refuse(preflight.No, clauses(closed)) // HA may choose any of them.
 	}
 
-	p := preflight.Passage{Verdict: a.Verdict, Text: fmt.Sprintf("To %s: %s %s", c.toName, a.Headline, a.Reason), First: cmp.Or(a.Next, a.Instead)}
+	place := format.Few(namesOf(c.to))
+	p := preflight.Passage{Verdict: a.Verdict, Text: fmt.Sprintf("To %s: %s %s", place, a.Headline, a.Reason), First: cmp.Or(a.Next, a.Instead)}
 	if a.DatacenterLimit > 0 {
 		p.First = fmt.Sprintf("put 'bwlimit: migration=%d' into /etc/pve/datacenter.cfg", int64(a.DatacenterLimit))
 	}

@@ -22,7 +22,8 @@ type Result struct {
 	// Free says that one connection carries no more, and that no link noticed it.
 	Free bool `json:"free,omitempty"`
 
-	// Delayed has the links that noticed the load.
+	// Harmed says that Corosync noticed a higher rate. Delayed has the links that did, if that is known.
+	Harmed  bool  `json:"harmed,omitempty"`
 	Delayed []int `json:"delayed_links,omitempty"`
 }
 
@@ -33,7 +34,8 @@ const resultCounts = 365 * 24 * time.Hour
 func (c *Case) Result(r *Rehearsal) (Result, bool) {
 	source, target := c.Ends()
 	settings := c.facts.Settings
-	result := Result{Source: source.Name, Target: target.Name, Network: settings.Network, Insecure: settings.Insecure, At: c.now, Delayed: r.Delayed}
+	result := Result{Source: source.Name, Target: target.Name, Network: settings.Network, Insecure: settings.Insecure, At: c.now}
+	result.Harmed, result.Delayed = r.End == EndSign, r.Delayed
 
 	switch best := r.best(); {
 	case r.End == EndAborted, best < 0 && r.End == EndFull:

@@ -89,7 +89,7 @@ func (a *Agent) routes() http.Handler {
 
 // views answers the requests about the present from a Report.
 func (a *Agent) views(report func() *checker.Report, measured http.Handler) http.Handler {
-	migrations := migrationCollector{report: report, history: a.history, proxmox: a.config.Proxmox, rehearsals: a.rehearsals}
+	migrations := migrationCollector{report: report, history: a.history, proxmox: a.config.Proxmox, rehearsals: a.rehearsals, simulate: a.config.Migration}
 
 	mux := http.NewServeMux()
 	mux.Handle("GET /api/v1/migration", migrations)

@@ -19,7 +19,8 @@ type migrationCollector struct {
 	report     func() *checker.Report
 	history    *history.History
 	rehearsals *rehearsals
-	proxmox    Proxmox // nil: this is no node of Proxmox VE
+	proxmox    Proxmox              // nil: this is no node of Proxmox VE
+	simulate   func(*migrate.Facts) // may be nil
 }
 
 // facts returns the facts, and the Report that they belong to.
@@ -34,6 +35,9 @@ func (s migrationCollector) facts(ctx context.Context) (*migrate.Facts, *checker
 
 	facts := node.Facts(ctx)
 	facts.Rehearsals = s.rehearsals.all()
+	if s.simulate != nil {
+		s.simulate(facts)
+	}
 
 	// Proxmox VE keeps the logs of tasks from ordinary users.
 	for i := range facts.Failures {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
@@ -57,6 +58,9 @@ type Config struct {
 
 	// Cabling is that of a simulated node, which has no Host.
 	Cabling *checker.Cabling
+
+	// Migration replaces, on a simulated node, what the facts about migrations have from this machine.
+	Migration func(*migrate.Facts)
 }
 
 // Trace configures the record of the paths.

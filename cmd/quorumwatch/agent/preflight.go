@@ -126,7 +126,7 @@ func verdictOf(a *preflight.Answer) *web.Verdict {
 		v.Advice = append(v.Advice, "Stays: "+format.Few(a.Stays)+".")
 	}
 	if a.First != "" {
-		v.Advice = append(v.Advice, "First: "+a.First)
+		v.Advice = append(v.Advice, "First, and then ask again: "+a.First)
 	}
 	for _, c := range a.Commands {
 		v.Advice = append(v.Advice, c.Label()+": `"+c.Command+"`")

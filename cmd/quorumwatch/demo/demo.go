@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
@@ -130,6 +131,7 @@ func (d *Demo) addAgent(n *simulation.Node) {
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
 	c.Proxmox = d.pve.node(n.Node, d.cluster.Driver.Daemon(n.ID))
 	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device} // Each link and the device's path have a port of their own.
+	c.Migration = func(f *migrate.Facts) { d.inventWays(f, n.Node) }
 	if ring := c.LocalAddrs; d.stage.migration.IsValid() {
 		c.LocalAddrs = func() ([]netip.Addr, error) {
 			addrs, err := ring()

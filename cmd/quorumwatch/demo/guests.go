@@ -1,10 +1,8 @@
 package demo
 
 import (
-	"net/netip"
 	"strings"
 
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -59,14 +57,6 @@ var inventory = &proxmox.Inventory{Host: placement.Host{
 	Arch: "x86_64", Vendor: "GenuineIntel", Model: "a simulated CPU", Flags: strings.Fields("aes avx avx2 pni popcnt sse4_1 sse4_2 ssse3"),
 	QEMU: qemu, Bridges: []string{"vmbr0"}, BridgesKnown: true,
 }}
-
-// migrationAddress returns the address of a node in the stage's network for migrations, which must have one.
-func (s *stage) migrationAddress(n corosync.Node) netip.Addr {
-	addr := s.migration.Addr().As4()
-	addr[3] = byte(n.ID)
-
-	return netip.AddrFrom4(addr)
-}
 
 // hostsOnly returns the rule that keeps HA's guests off the nodes that only vote.
 func (p *pve) hostsOnly(services []proxmox.Service) (proxmox.Rule, placement.Affinity) {

@@ -22,7 +22,7 @@ func TestPage(t *testing.T) {
 			{14, "/preflight?device=stop", []string{"You can stop the QDevice"}},
 			{14, "/preflight?stop=a9", []string{"No node is named"}},
 			{14, "/preflight?from=a&to=a", []string{"There is no answer."}},
-			{14, "/preflight?from=a&to=b", []string{"<b>migration</b>", "<b>link 1</b>", "<code>quorumwatch preflight migrate a b"}},
+			{14, "/preflight?from=a&to=b", []string{"<b>migration</b>", "<b>link 1</b>", "8 of 9 guests", "<code>qm migrate 100 b"}},
 			{14, "/whatif", []string{"now 3000"}},
 			{40, "/", []string{">! At risk – demo<", "no answer"}},
 			{40, "/part/whatif?device=192.0.2.77", []string{"CHANGE. The changed cluster", "Repair this first", "the vote of the QDevice"}},

@@ -98,6 +98,9 @@ func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox
 		HA:      proxmox.HA{State: proxmox.HAArmed, Master: n.pve.nodes[0].Name, LRMs: seen},
 	}
 	s.Migration.Known, s.Migration.Network = true, n.pve.stage.migration
+	if !n.pve.stage.migration.IsValid() {
+		s.Migration.Limit = int64(migrationLimit)
+	}
 	for part := range proxmox.PartCount {
 		s.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: now, View: n.node.Name}
 	}
