@@ -74,7 +74,7 @@ for node in "$@"; do
 
     # A node that shuts down is still a member for a while. After its boot, it answers yes only when it has joined again.
     await has_booted "it has not come back"
-    may_stop
+    may_stop --ignore-guests # It may have started a guest that was off.
     await has_quorum "its /etc/pve has no quorum"
 
     await osds_are_up "an OSD is down"

@@ -68,8 +68,8 @@
       ansible.builtin.reboot:
         reboot_timeout: 1800
 
-    - name: Wait until the node has joined the cluster again
-      ansible.builtin.command: "{{ may_stop }}"
+    - name: Wait until the node has joined the cluster again, where it may have started a guest that was off
+      ansible.builtin.command: "{{ may_stop }} --ignore-guests"
       changed_when: false
 
     - name: Wait until its /etc/pve has quorum

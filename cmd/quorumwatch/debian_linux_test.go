@@ -149,7 +149,7 @@ func TestMollyGuard(t *testing.T) {
 	onA2 := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		report := reportFrom(t, withGuest)
 		report.Node = checker.NodeRef{ID: 2, Name: "a2"}
-		report.HA.GuestGroups = nil
+		report.HA.GuestGroups, report.HA.Placement.Guests = nil, nil
 		_ = json.NewEncoder(w).Encode(report) // The client reports a failure.
 	})
 	unasked := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a shutdown has waited for the agent") })

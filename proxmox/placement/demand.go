@@ -42,9 +42,6 @@ type Demand struct {
 	// MACs has the addresses of these devices, in lower case.
 	MACs []string `json:"-"`
 
-	// OnBoot says that its node starts it after a reboot.
-	OnBoot bool `json:"onboot,omitempty"`
-
 	// Replicas has its replication jobs.
 	Replicas []Replica `json:"replicas,omitempty"`
 }

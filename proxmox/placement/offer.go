@@ -45,9 +45,8 @@ type Host struct {
 	// Arch is x86_64 or aarch64.
 	Arch string `json:"arch,omitempty"`
 
-	// Vendor, Model and Flags describe the processor, as /proc/cpuinfo does. Flags are in ascending order.
+	// Vendor and Flags describe the processor, as /proc/cpuinfo does. Flags are in ascending order.
 	Vendor string `json:"vendor,omitempty"`
-	Model  string `json:"model,omitempty"`
 	Flags  Flags  `json:"flags,omitempty"`
 
 	// QEMU is the installed version, such as "10.0.2".

@@ -17,7 +17,6 @@ import (
 type shape struct {
 	memory, sockets, cores  string
 	arch, cpu, kvm, machine string
-	onBoot                  bool
 	bridges, macs           []string
 }
 
@@ -41,8 +40,6 @@ func (s *shape) add(key, value string) {
 		s.cpu = value
 	case "kvm":
 		s.kvm = value
-	case "onboot":
-		s.onBoot = isOn(value)
 	case "net":
 		s.addNetwork(parseOptions(value))
 	case "machine":
@@ -82,7 +79,7 @@ func (o *offers) demandOf(g *proxmox.Guest, n *needs, status guestStatus) placem
 	s := &n.shape
 	d := placement.Demand{
 		ID: g.SID(), Memory: wholeNumber(cmp.Or(s.memory, defaultMemory), 32) << 20,
-		Volumes: o.volumesOf(n), Bridges: s.bridges, MACs: s.macs, OnBoot: s.onBoot,
+		Volumes: o.volumesOf(n), Bridges: s.bridges, MACs: s.macs,
 	}
 
 	if g.Kind == proxmox.Container {

@@ -27,7 +27,7 @@ const cpuModels = "cpu-model: lean\n\tflags +avx;+sse4.2\n\ncpu-model: like-host
 
 var demands = []struct{ kind, config, want string }{
 	{"qemu", "", `"memory":536870912,"cpus":1,"cpu":{"type":"kvm64","base":"generic"}`},
-	{"qemu", "memory: current=2048\nsockets: 2\ncores: 4\nvcpus: 1\nkvm: 0\nonboot: 1", `"memory":2147483648,"cpus":8,"onboot":true`},
+	{"qemu", "memory: current=2048\nsockets: 2\ncores: 4\nvcpus: 1\nkvm: 0", `"memory":2147483648,"cpus":8`},
 	{"qemu", "memory: lots\nkvm: 0\narch: aarch64\n[old]\nmemory: 16\ncores: 9", `"cpus":1,"arch":"aarch64"`},
 	{"qemu", "memory: 16\nkvm: 0\nmachine: type=pc-q35-9.2+pve1,viommu=intel", `"memory":16777216,"cpus":1,"machine":"9.2"`},
 	{"qemu", "memory: 16\nkvm: 0\nmachine: q35\nnet0: virtio=BC:24:11:00:00:01,bridge=vmbr1\nnet1: e1000=BC:24:11:00:00:02,bridge=vmbr1\nnet2: virtio",
@@ -161,7 +161,7 @@ func TestInventory(t *testing.T) {
 		c := proxmox.WithInventories(s.Placement, map[string]*proxmox.Inventory{"n1": told, "n2": told})
 
 		host := &placement.Host{
-			Arch: "x86_64", Vendor: "GenuineIntel", Model: "Xeon Gold 6130", Flags: placement.Flags{"aes", "sse4_2"},
+			Arch: "x86_64", Vendor: "GenuineIntel", Flags: placement.Flags{"aes", "sse4_2"},
 			QEMU: "10.0.2", Bridges: []string{"tapas", "vmbr0"}, BridgesKnown: true,
 		}
 		if !reflect.DeepEqual(c.Offers[0].Host, host) || c.Offers[2].Host != nil || s.Placement.Offers[0].Host != nil {

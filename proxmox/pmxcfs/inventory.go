@@ -77,8 +77,6 @@ func parseCPUInfo(text string) (h placement.Host) {
 		switch value = strings.TrimSpace(value); strings.TrimSpace(key) {
 		case "vendor_id", "CPU implementer":
 			h.Vendor = value
-		case "model name", "CPU part":
-			h.Model = value
 		case "flags":
 			h.Arch, h.Flags = x86, strings.Fields(value)
 		case "Features":

@@ -210,6 +210,16 @@ func TestText(t *testing.T) {
 	const want = `LIMIT  Migrate with at most 54 MiB/s: 60 MiB/s did no harm before.
 Link 0 shares the migration's port. Link 1 is up, but may share a line.
 
+  guest    from   to   memory   disks to copy   time
+  vm:100   a1     b1   8 GiB    -               5 min   live, by HA
+  vm:101   a1     b1   8 GiB    -               5 min   live, by HA
+  vm:102   a1     b1   8 GiB    -               5 min   live, by HA
+  vm:103   a1     b1   8 GiB    -               43 s    live
+  vm:200   a2     b1   8 GiB    -               5 min   live, by HA
+  vm:201   a2     b1   8 GiB    -               5 min   live, by HA
+  vm:202   a2     b1   8 GiB    -               5 min   live, by HA
+  vm:203   a2     b1   8 GiB    -               43 s    live
+
   migration   eno0, 1 Gbit/s   to b1 at 10.9.0.3, no bwlimit
   link 0      eno0             up; shares the port
   link 1      eno1             up; has its own port; a shared line is unknown
@@ -219,12 +229,17 @@ Link 0 shares the migration's port. Link 1 is up, but may share a line.
   13 Dec 12:30 UTC   2 migrations to b1      112 MiB/s    21 %  ! did harm
    9 Dec 08:30 UTC   1 backup                        ?     0 %  ! token lost
 
-  ?  Only the ports and jobs of a1 were seen.
+  -   seen   Only the ports and jobs of a1 were seen.
+  ok  ssh    a1 can log in on b1.
+  -   time   All take about 7 min if they are idle. At 6.7 MiB/s, a VM that writes its memory fast takes longer, or never finishes.
+  -   room   The guests take 64 GiB of memory. That leaves 0 B on b1.
+  !   limit  HA drops --bwlimit, so its guests get their commands once datacenter.cfg has the limit.
 
-The limit applies to each migration, so migrate one guest at a time.
-For one guest:      qm migrate VMID b1 --online --bwlimit 55296
-For its guests HA drops --bwlimit, and it migrates up to 4 at once (max_workers).
-In datacenter.cfg:  bwlimit: migration=13824
+HA migrates up to 8 at once (max_workers), which share the limit. Set it, and ask again.
+In datacenter.cfg:  bwlimit: migration=6912
+Run one line after the other.
+On a1:              qm migrate 103 b1 --online --bwlimit 55296
+On a2:              qm migrate 203 b1 --online --bwlimit 55296
 To measure it:      quorumwatch preflight migrate a b --rehearse
 `
 	if got := textOf(t, s.between(t, "a", "b").Ask()); got != want {

@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -184,10 +186,19 @@ func crowded(b *testing.B) []byte {
 	return text
 }
 
-// BenchmarkEvacuation goes from the agent's JSON to the text, for the migration of a site. It also has the engine's work
+// BenchmarkEvacuation goes from the download of a report to the text, for the migration of a site. It also has the engine's work
 // for the stop and the loss of that site.
 func BenchmarkEvacuation(b *testing.B) {
 	text := crowded(b)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write(text) // The client reports a failure.
+	}))
+	defer server.Close()
+
+	agent, err := agentapi.New(server.URL, agentapi.Login{})
+	if err != nil {
+		b.Fatal(err)
+	}
 	facts := &Facts{Node: "a1", Settings: Settings{Origin: Read}, Jobs: []Job{}}
 
 	for name, ask := range map[string]func(*Case) int{
@@ -201,12 +212,12 @@ func BenchmarkEvacuation(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				var r checker.Report
-				if err := json.Unmarshal(text, &r); err != nil {
+				reading, err := agent.Read(b.Context(), time.Minute)
+				if err != nil {
 					b.Fatal(err)
 				}
 
-				c, err := New(&r, facts, "a", "b", now)
+				c, err := New(reading.Report, facts, "a", "b", now)
 				if err != nil || ask(c) < 1600 {
 					b.Fatal("the answer lacks guests: ", err)
 				}

@@ -236,7 +236,7 @@ func TestCapturedGuests(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := readSnapshot(t, files, dir)
 			got := fmt.Sprint(s.GuestCounts()["pve2"], s.BlastRadius("pve2").Moves)
-			if want := "4 [{vm:101 pve2} {vm:102 pve2}]"; got != want {
+			if want := fmt.Sprint(4, []proxmox.Move{{SID: "vm:101", From: "pve2"}, {SID: "vm:102", From: "pve2"}}); got != want {
 				t.Errorf("%s: %s, want %s", snapshot, got, want)
 			}
 		})

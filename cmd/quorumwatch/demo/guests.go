@@ -21,7 +21,7 @@ func demandOf(g proxmox.Guest) placement.Demand {
 	sizes := []int64{2 * gib, 4 * gib, 8 * gib, 4 * gib, 16 * gib}
 
 	d := placement.Demand{
-		ID: g.SID(), Memory: sizes[g.ID%len(sizes)], CPUs: 4, QEMU: qemu, OnBoot: true,
+		ID: g.SID(), Memory: sizes[g.ID%len(sizes)], CPUs: 4, QEMU: qemu,
 		CPU:     placement.CPU{Type: "host", Base: placement.HostCPU},
 		Volumes: []placement.Volume{{Storage: "shared", Size: 64 * gib}},
 		Bridges: []string{"vmbr0"},
@@ -54,7 +54,7 @@ func (p *pve) offerOf(node string, used int64) placement.Offer {
 
 // inventory is that of each node. The agents exchange it as real ones do.
 var inventory = &proxmox.Inventory{Host: placement.Host{
-	Arch: "x86_64", Vendor: "GenuineIntel", Model: "a simulated CPU", Flags: strings.Fields("aes avx avx2 pni popcnt sse4_1 sse4_2 ssse3"),
+	Arch: "x86_64", Vendor: "GenuineIntel", Flags: strings.Fields("aes avx avx2 pni popcnt sse4_1 sse4_2 ssse3"),
 	QEMU: qemu, Bridges: []string{"vmbr0"}, BridgesKnown: true,
 }}
 
