@@ -93,8 +93,17 @@ func (c *Case) estimate(a *Answer, moves []placement.Move) {
 // timeWords returns "about 19 min".
 func (a *Answer) timeWords() string {
 	if a.AtLeast {
-		return "at least " + format.Round(a.Time.Duration())
+		return "at least " + durationWords(a.Time)
 	}
 
-	return "about " + format.Round(a.Time.Duration())
+	return "about " + durationWords(a.Time)
+}
+
+// durationWords returns "9 s" or "19 min".
+func durationWords(t format.Seconds) string {
+	if t.Duration() < time.Minute {
+		return format.Whole(t.Duration())
+	}
+
+	return format.Round(t.Duration())
 }

@@ -142,7 +142,7 @@ func (c *Case) checkFailures(a *Answer, targets []string) {
 	}
 	text += fmt.Sprintf(" failed (guest %s, %s)", f.Guest, f.At.UTC().Format("2 Jan 15:04 UTC"))
 	if f.Reason != "" {
-		text += ": " + strings.TrimSuffix(f.Reason, ".")
+		text += ": " + strings.TrimRight(f.Reason, ".!")
 	}
 
 	if c.now.Sub(f.At) > failureCounts {

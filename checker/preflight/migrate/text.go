@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -93,10 +92,7 @@ func (a *Answer) GuestTable() (rows [][]string, more int) {
 
 		took := "?"
 		if m.Time > 0 {
-			took = format.Whole(m.Time.Duration())
-		}
-		if m.Time.Duration() >= time.Minute {
-			took = format.Round(m.Time.Duration())
+			took = durationWords(m.Time)
 		}
 		rows = append(rows, []string{m.ID, m.Node, m.To, size(m.Memory, "?"), size(m.Copy, "-"), took, m.how()})
 	}
