@@ -76,6 +76,7 @@ func checkLengths(r *Report) *BoundsError {
 		{"incidents", len(r.Incidents), maxIncidents},
 		{"noted", len(r.Noted), maxIncidents},
 		{"past", len(r.Past), maxIncidents},
+		{"lasting", len(r.Lasting), maxIncidents},
 		{"standing.machines.cabling.switches", countSwitches(r.Standing), maxSwitches},
 	} {
 		if list.length > list.most {

@@ -43,10 +43,11 @@ type Report struct {
 	Margin    Margin           `json:"margin"`
 	Forecast  *Forecast        `json:"forecast,omitempty"` // expected losses on this network; absent until the first forecast
 	Probes    Probes           `json:"probes"`
-	Incidents []Incident       `json:"incidents"`        // open ones, worst first, then newest first
-	Outage    *incident.Outage `json:"outage,omitempty"` // the present one, or else the last
-	Noted     []Incident       `json:"noted,omitempty"`  // faults that cost too little to be incidents, or are too new to tell
-	Past      []Incident       `json:"past"`             // ended ones, newest first
+	Incidents []Incident       `json:"incidents"`         // open ones, worst first, then newest first
+	Outage    *incident.Outage `json:"outage,omitempty"`  // the present one, or else the last
+	Noted     []Incident       `json:"noted,omitempty"`   // faults that cost too little to be incidents, or are too new to tell
+	Past      []Incident       `json:"past"`              // ended ones, newest first
+	Lasting   []Incident       `json:"lasting,omitempty"` // faults that have outlasted their incidents, newest first
 	Silence   *Silence         `json:"silence,omitempty"`
 	Findings  []Finding        `json:"findings"` // worst first
 	Severity  Severity         `json:"severity"` // of the worst incident, or finding that belongs to none

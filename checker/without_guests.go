@@ -13,7 +13,7 @@ func (r *Report) WithoutGuestNames() *Report {
 	}
 
 	out := *r
-	for _, list := range []*[]Incident{&out.Incidents, &out.Noted, &out.Past} {
+	for _, list := range []*[]Incident{&out.Incidents, &out.Noted, &out.Past, &out.Lasting} {
 		*list = slices.Clone(*list)
 		for k, i := range *list {
 			(*list)[k] = WithoutGuestNames(i)

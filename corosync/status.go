@@ -121,6 +121,9 @@ type LinkStatus struct {
 	DownCount uint64
 }
 
+// LinkFailures returns how often a link has gone down, given its DownCount. libknet also counts the moment at which it enables the link.
+func LinkFailures(downCount uint64) uint64 { return max(downCount, 1) - 1 }
+
 // SRPStats are totemsrp's counters (stats.srp.*). They reset with the daemon.
 type SRPStats struct {
 	Known                bool

@@ -1,6 +1,7 @@
 package message
 
 import (
+	"cmp"
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -34,17 +35,18 @@ func (m *Message) cleared(n alerts.Notification, i *checker.Incident, full bool)
 
 // since adds when the fault began, and whether it has come back.
 func (m *Message) since(n alerts.Notification, i *checker.Incident) {
-	began := n.Since
+	from := cmp.Or(i.Period.From, n.Since)
+	began := from
 	if i.Returned.After(began) {
 		began = i.Returned
 	}
 	m.add("Since", "%s, for %s", clock(began, n.At), format.Time(n.At.Sub(began)))
 
-	switch first := clock(n.Since, n.At); {
+	switch first := clock(from, n.At); {
 	case i.Verdict.Expected(n.At):
 		m.add("Again", "it first came at %s. The alert stays open until the fault has stayed away for %s",
 			clock(i.Verdict.Recurrence.First, n.At), format.Rough(i.Calm.Duration()))
-	case began.After(n.Since):
+	case began.After(from):
 		m.add("Again", "it first came at %s", first)
 	}
 }

@@ -158,9 +158,9 @@ func effects(i *checker.Incident, without ...incident.EffectKind) string {
 // ended adds the facts about an incident that has ended.
 func (m *Message) ended(n alerts.Notification, i *checker.Incident, full bool) {
 	// An incident ends a calm period after its last sign, and the message may be later still.
-	end := cmp.Or(i.Ended, n.At)
+	began, end := n.Since, cmp.Or(i.Ended, n.At)
 	if i.Warned.After(n.Since) {
-		end = n.Since.Add(incident.Lasted(i))
+		began, end = incident.Span(i)
 	}
 
 	if len(i.Result.Cost) > 0 || leadsWithFences(n) { // The subject has the cost.
@@ -169,7 +169,11 @@ func (m *Message) ended(n alerts.Notification, i *checker.Incident, full bool) {
 	if i.Tolerated {
 		m.add("Next", "Corosync is safe, but the fault has not ended: repair it this week. `quorumwatch status` shows it until then")
 	}
-	m.add("Lasted", "%s, from %s to %s", format.Time(end.Sub(n.Since)), clock(n.Since, n.At), clock(end, n.At))
+	if i.Period.Lasts {
+		m.add("Since", "%s, and it has not ended", clock(began, n.At))
+	} else {
+		m.add("Lasted", "%s, from %s to %s", format.Time(end.Sub(began)), clock(began, n.At), clock(end, n.At))
+	}
 	if !i.Returned.IsZero() {
 		m.add("Again", "it went and came back in that time, last at %s", clock(i.Returned, n.At))
 	}

@@ -17,6 +17,8 @@ type History struct {
 	damaged atomic.Pointer[error] // A reader has found damage, so the next Write replaces the file.
 	hanging atomic.Bool           // A reader has waited in vain for the present Write.
 
+	unsettled atomic.Pointer[map[Series][]Point] // See Preview.
+
 	mu      sync.RWMutex
 	db      *database         // It is nil until the file could be opened.
 	waiting map[string][]byte // These fine values, by key, are not written yet.
@@ -43,6 +45,10 @@ func (h *History) Add(s Series, p Point) {
 	defer h.mu.Unlock()
 	h.waiting[key] = p.append(h.waiting[key], begin)
 }
+
+// Preview replaces the newest points, which may still change. They are read like the others, so that a chart reaches the
+// present, but they are never written.
+func (h *History) Preview(points map[Series][]Point) { h.unsettled.Store(&points) }
 
 // Write writes the points that were added, and deletes old ones. The first call opens the file. If it has to replace an
 // unreadable file, it returns a *ReplacedError, which is ErrReplaced, but still writes the points. If that fails as well,
@@ -126,6 +132,12 @@ func (h *History) Points(s Series, from, to time.Time, step time.Duration) ([]Po
 	for at := from.Truncate(fine.value); at.Before(to); at = at.Add(fine.value) {
 		if value, ok := h.waiting[string(fine.key(at, s))]; ok {
 			err = errors.Join(err, total.add(value, at))
+		}
+	}
+
+	if unsettled := h.unsettled.Load(); unsettled != nil {
+		for _, p := range (*unsettled)[s] {
+			err = errors.Join(err, total.add(p.append(nil, p.At), p.At))
 		}
 	}
 

@@ -23,6 +23,9 @@ type EventKind string
 // The kinds of events that are about the incident itself.
 const (
 	EventFirstSign  EventKind = "first-sign"
+	EventLastSign   EventKind = "last-sign"
+	EventOutlasts   EventKind = "outlasts"   // its alert has ended, and its fault has not
+	EventTimers     EventKind = "timers"     // Corosync runs with other timers
 	EventSeverity   EventKind = "severity"   // its severity has changed
 	EventCause      EventKind = "cause"      // its cause has changed
 	EventReason     EventKind = "reason"     // counters or routes explain it

@@ -6,16 +6,61 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file says how long the fault of an incident lasted, and whether it is repaired or loses packets. It is pure.
+// This file says when the fault of an incident began and ended, and whether it is repaired. It is pure.
+
+// Period is the time of a fault itself. The other times of an incident are those of its alert: they include the time that the
+// fault took to show, and its effects on the ring. Span reads a Period.
+type Period struct {
+	// From is the first lost packet or gap. It is zero if that is the incident's Since.
+	From time.Time `json:"from,omitzero"`
+
+	// To is the last sign of the fault so far. It is zero if the fault shows only in its effects.
+	To time.Time `json:"to,omitzero"`
+
+	// Loss counts the packets in that time, outside of outages. LossBefore is the share that the same paths lost before it.
+	Loss       Count   `json:"loss,omitzero"`
+	LossBefore float64 `json:"loss_before,omitempty"`
+
+	// Lasts says that the incident has ended, and its fault has not.
+	Lasts bool `json:"lasts,omitempty"`
+
+	// Opened is when the first incident of the fault opened. It is zero if that is the incident's own time.
+	Opened time.Time `json:"opened,omitzero"`
+}
+
+// MeasuredLoss is what the record of the paths shows about the loss of one fault.
+type MeasuredLoss struct {
+	Key    string
+	Period Period // Its Opened names the fault.
+
+	// Stopped says that more packets have arrived since Period.To than chance explains.
+	Stopped bool
+}
+
+// Span returns the beginning of an incident's fault, and its last sign. Lists, pages and messages all show these two times.
+func Span(i *Incident) (from, to time.Time) {
+	from = cmp.Or(i.Period.From, i.Since)
+	to = cmp.Or(i.Period.To, i.Since.Add(evidentFor(i)))
+
+	return from, instants.Later(from, to)
+}
+
+// Lasted returns how long the fault of an incident has lasted, without the calm period.
+func Lasted(i *Incident) time.Duration {
+	from, to := Span(i)
+
+	return to.Sub(from)
+}
 
 // rejoinWithin is how long after the end of a cut the ring may need to take all nodes back.
 const rejoinWithin = 10 * time.Second
 
-// Lasted returns how long the fault of an incident has lasted, without the calm period. A single cut lasted for as long as
-// nothing passed, although its incident has evidence until the ring is whole again.
-func Lasted(i *Incident) time.Duration {
+// evidentFor returns how long an incident has had evidence. A single cut lasted for as long as nothing passed, although its
+// incident has evidence until the ring is whole again.
+func evidentFor(i *Incident) time.Duration {
 	evident := max(cmp.Or(i.Warned, i.Ended).Sub(i.Since), 0)
 
 	gap := i.WorstGap.Duration()
@@ -24,6 +69,84 @@ func Lasted(i *Incident) time.Duration {
 	}
 
 	return evident
+}
+
+// prolong moves the last sign of the fault to a symptom, unless that is only an effect, or the record has exact times for it.
+func (i *Incident) prolong(now time.Time, x Symptom) {
+	switch {
+	case x.Cause == Stall: // Its symptoms outlast it by badFor.
+		i.seenAt(instants.Later(now.Add(-badFor), i.Since.Add(x.Gap)))
+	case x.Cause == Loss && i.Period.Loss.Lost > 0:
+	case x.Cause == i.Cause, x.Cause == Cut, i.Cause == Unknown && x.Cause != Knet:
+		i.seenAt(now)
+	}
+}
+
+func (i *Incident) seenAt(at time.Time) { i.Period.To = instants.Later(i.Period.To, at) }
+
+// absorbPeriod widens the Period to that of another incident about the same fault.
+func (i *Incident) absorbPeriod(part *Incident) {
+	own, _ := Span(i)
+	if from, _ := Span(part); from.Before(own) {
+		i.Period.From = from
+	}
+
+	i.seenAt(part.Period.To)
+	if part.Key == i.Key {
+		i.Period.Opened = cmp.Or(i.Period.Opened, part.Period.Opened)
+	}
+}
+
+// followPeriod adds the signs that are no symptoms: unusual round trips, the gaps of a line, and lost packets in the record.
+func (s *State) followPeriod(e *Evidence, i *Incident) {
+	if i.Unusual != nil {
+		i.seenAt(e.Now)
+	}
+
+	if line := i.Line; line != nil && !line.Last.IsZero() && i.fits(line) {
+		i.seenAt(line.Last)
+		if from, _ := Span(i); line.First.Before(from) && line.First.After(EndOfPrevious(i, s.Past, s.Lasting)) {
+			i.Period.From = line.First
+		}
+	}
+
+	if m := e.lossOf(i); m != nil {
+		from := m.Period.From
+		if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.Period.From.IsZero() {
+			from = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
+		}
+
+		i.Period.From, i.Period.Loss, i.Period.LossBefore = from, m.Period.Loss, m.Period.LossBefore
+		i.seenAt(m.Period.To)
+	}
+}
+
+// EndOfPrevious returns the last sign of the faults that the place of an incident had before. It is zero if there were none.
+func EndOfPrevious(i *Incident, others ...[]Incident) (end time.Time) {
+	for _, list := range others {
+		for k := range list {
+			if o := &list[k]; o.Key == i.Key && !o.Ended.IsZero() && o.firstOpened().Before(i.firstOpened()) {
+				_, to := Span(o)
+				end = instants.Later(end, to)
+			}
+		}
+	}
+
+	return end
+}
+
+// firstOpened returns when the first incident of the fault opened. Together with the key it names the fault.
+func (i *Incident) firstOpened() time.Time { return cmp.Or(i.Period.Opened, i.Opened) }
+
+// lossOf returns what the record shows about the loss of an incident, or nil.
+func (e *Evidence) lossOf(i *Incident) *MeasuredLoss {
+	for k := range e.Losses {
+		if m := &e.Losses[k]; m.Key == i.Key && m.Period.Opened.Round(0).Equal(i.firstOpened().Round(0)) {
+			return m
+		}
+	}
+
+	return nil
 }
 
 const (

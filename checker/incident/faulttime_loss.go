@@ -6,6 +6,20 @@ import "github.com/quorumwatch/quorumwatch/checker/policy"
 // queue or a longer route.
 func LosesPackets(i *Incident) bool { return i.Cause == Loss || i.Probes.Lost > 0 }
 
+// HasLoss reports whether single packets are or were lost in a slow fault. The record of the paths then has its times.
+func HasLoss(i *Incident) bool {
+	lost := i.Probes.Lost > 0 || i.Period.Loss.Lost > 0 || i.Line != nil && i.Line.Loss.Lost > 0
+
+	return lost && i.Cause.IsLossOrDelay()
+}
+
+// GoesOnAs reports whether a persistent fault is that of an incident, and more than its paths lost before. It may be nil.
+func (p Period) GoesOnAs(line *PersistentFault) bool {
+	const clearly = 3
+
+	return line != nil && (line.Interruptions.Count > 0 || line.Loss.Ratio() > clearly*p.LossBefore)
+}
+
 // HeldUp reports whether the packets of an incident are held back now and then, without a queue that stands.
 func HeldUp(i *Incident) bool {
 	return i.Verdict.Kind == policy.Wait && i.Verdict.Largest > 0 && i.Queue.Longest == 0

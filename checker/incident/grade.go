@@ -20,6 +20,7 @@ func (s *State) grade(e *Evidence) {
 		case i.Severity != OK:
 			open = append(open, i)
 		case i.shown():
+			s.keepLasting(e, &i)
 			s.Past = i.end(e.Now, s.Past)
 		}
 	}
@@ -56,6 +57,8 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.judgeCause(e.Now)
 	i.followAlarm(e)
 	i.followLevel(e.Now)
+	s.continueLasting(i)
+	s.followPeriod(e, i)
 	i.fillCounts()
 	i.classify()
 }

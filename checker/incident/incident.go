@@ -30,6 +30,9 @@ type Incident struct {
 	Bad    format.Seconds `json:"bad"`            // total time with evidence
 	Quiet  format.Seconds `json:"longest_quiet"`  // longest time between two pieces of evidence
 
+	// Period is the time of the fault itself.
+	Period Period `json:"period,omitzero"`
+
 	TokenLosses int            `json:"token_losses,omitempty"`
 	Lost        []uint32       `json:"lost,omitempty"`       // members that the ring has lost because of it, and that are still missing
 	NoQuorum    bool           `json:"no_quorum,omitempty"`  // here, at present

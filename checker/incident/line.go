@@ -27,6 +27,9 @@ type PersistentFault struct {
 	// Interruptions is zero unless gaps or delays recur.
 	Interruptions Interruptions `json:"spells,omitzero"`
 
+	// First and Last are the beginning of the first of them, and the end of the last.
+	First, Last time.Time `json:"-"`
+
 	// Flaps is how often knet on this node took a link down in the last hour, or since Since if that is shorter.
 	Flaps int `json:"flaps,omitempty"`
 

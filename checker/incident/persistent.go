@@ -191,12 +191,16 @@ func (i *Incident) Outgrown(now time.Time) bool {
 func (i *Incident) HeldByPeer(now time.Time) bool { return !i.Steady && now.Sub(i.heldAt) < badFor }
 
 // beginCut replaces the incident of a persistent fault with a new one for a cut at its place, under the same key. The fault
-// gets an incident again when that one has ended. Pointers into s.Open are invalid afterwards.
+// lasts meanwhile, and gets an incident again when that one has ended. Pointers into s.Open are invalid afterwards.
 func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 	s.Open = slices.DeleteFunc(s.Open, func(i Incident) bool { return i.Key == old.Key })
 
 	cut := s.begin(e, old.Named, Cut, since)
 	cut.inherit(old)
+	if old.shown() {
+		s.keepLasting(e, &old)
+		cut.Period.Opened = e.Now
+	}
 	cut.setPlace(old.Place, old.seenPaths())
 	cut.Timeline, cut.Returned, cut.Split, cut.Helped = old.Timeline, old.Returned, old.Split, old.Helped
 	cut.Line, cut.gap = old.Line, old.gap

@@ -15,6 +15,9 @@ type State struct {
 	Open openIncidents // including those that are only noted
 	Past []Incident    // ended, newest first
 
+	// Lasting has the faults that have outlasted an incident, newest first: see lasting.go.
+	Lasting []Incident `json:",omitempty"`
+
 	// Places has the episodes of the last hour. They outlast the incidents, so that no cut can erase what a line has done.
 	Places []placeRecord `json:",omitempty"`
 
@@ -86,9 +89,10 @@ func (s State) Sanitize() State {
 		return i.Key == "" || len(i.Timeline) == 0 || i.Evidence == nil
 	}
 	s.Open, s.Past = slices.DeleteFunc(s.Open, broken), slices.DeleteFunc(s.Past, broken)
+	s.Lasting = slices.DeleteFunc(s.Lasting, broken)
 	s.Open.sort()
 
-	for _, list := range [][]Incident{s.Open, s.Past} {
+	for _, list := range [][]Incident{s.Open, s.Past, s.Lasting} {
 		for k := range list {
 			list[k].classify()
 		}
@@ -117,6 +121,7 @@ func (s State) Step(e Evidence) State {
 	next.findDangers(&e)
 	next.resets(&e, passed)
 	next.relate(&e)
+	next.followLasting(&e, next.tuned.After(s.tuned))
 	next.grade(&e)
 	next.reopen(&e)
 	next.joinPieces(&e)
@@ -127,10 +132,11 @@ func (s State) Step(e Evidence) State {
 // advance returns a copy of the State for the next Step to change.
 func (s *State) advance(e *Evidence, passed time.Duration) State {
 	next := State{
-		At:    e.Now,
-		Past:  s.Past,
-		began: cmp.Or(s.began, e.Now),
-		costs: slices.Concat(s.costs, e.Costs),
+		At:      e.Now,
+		Past:    s.Past,
+		Lasting: s.Lasting,
+		began:   cmp.Or(s.began, e.Now),
+		costs:   slices.Concat(s.costs, e.Costs),
 
 		tokenLostAt: s.tokenLostAt,
 		tuned:       s.tuned,

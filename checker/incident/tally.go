@@ -79,6 +79,7 @@ func (i *Incident) count(e *Evidence, passed time.Duration, x Symptom) {
 	if x.Cause != Knet || i.Cause == Knet {
 		i.caused = now
 	}
+	i.prolong(now, x)
 	i.weighStall(now, x)
 	i.weighStop(now, x.Cause)
 	i.Evidence[x.Cause] += format.Seconds(min(passed, time.Second))
@@ -199,6 +200,7 @@ func (i *Incident) absorb(part Incident) {
 	i.Loss = max(i.Loss, part.Loss)
 	i.Bad = max(i.Bad, part.Bad)
 	i.Warned = instants.Later(i.Warned, part.Warned)
+	i.absorbPeriod(&part)
 	i.Since = instants.Earlier(i.Since, part.Since)
 
 	i.Timeline = slices.Concat(i.Timeline, more)

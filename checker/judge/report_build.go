@@ -53,6 +53,7 @@ func buildReport(
 		Incidents: worstFirst(open, conditions.Open),
 		Noted:     noted,
 		Past:      shared.past.merged,
+		Lasting:   incidents.Lasting,
 		Silence:   f.In.Silence,
 		Findings:  findings,
 	}

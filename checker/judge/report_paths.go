@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -40,7 +41,7 @@ func buildPath(out *checker.Path, f *facts.Facts, p *facts.Path) {
 	out.State = p.Status
 	out.Reason = reason(p)
 	out.Knet = p.Knet
-	out.KnetDowns = p.Downs
+	out.KnetDowns = corosync.LinkFailures(p.Downs)
 	if p.Flapping {
 		out.Knet, out.Flapping = checker.KnetDisconnected, true
 	}

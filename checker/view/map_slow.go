@@ -64,9 +64,9 @@ func Figure(i *checker.Incident) string {
 	case spells.LongestGap > 0:
 		return "stops for up to " + format.Round(spells.LongestGap.Duration())
 	case incident.HeldUp(i):
-		return "delays by up to " + i.Verdict.Largest.String()
+		return "delays by up to " + format.Round(i.Verdict.Largest.Duration())
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
-		return "stops for up to " + i.Verdict.Largest.String()
+		return "stops for up to " + format.Round(i.Verdict.Largest.Duration())
 	}
 
 	return ""

@@ -115,7 +115,8 @@ func trouble(p problem) Trouble {
 	}
 
 	if i := p.Incident; i != nil {
-		t.Key, t.Since, t.Ended, t.Timeline, t.Muted = i.Key, i.Since, i.Ended, i.Timeline, i.Muted
+		fault := incident.Recorded(*i)
+		t.Key, t.Since, t.Ended, t.Timeline, t.Muted = i.Key, fault.Since, fault.Ended, fault.Timeline, i.Muted
 		t.Runbook = Runbook(i)
 		for _, f := range p.Findings {
 			t.Evidence = append(t.Evidence, Sentence(f.Title.String()))

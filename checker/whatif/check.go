@@ -39,6 +39,9 @@ type Measured struct {
 	Stopped  bool              // the measurement was interrupted
 	Earlier  Earlier           // zero: Trace has all of the measurement
 
+	// PastTrouble says in a clause what the network has cost the cluster lately, also before Trace. It rules out a good answer.
+	PastTrouble string
+
 	// Fault, Cure and Tolerated are as in Input. The cure of Fault takes the place of a search.
 	Fault     *incident.Incident
 	Cure      func() *incident.Mitigation
@@ -127,6 +130,7 @@ const (
 //
 //   - a measured one fails, and no change of the configuration or layout cures it: Bad. A short measurement is enough for that;
 //   - a measured one fails, and can be cured: Change;
+//   - the agent remembers lost tokens or faults of the network: Change;
 //   - too little was measured: Unknown;
 //   - any other fails or warns: Change; else Good.
 func Check(in Measured) (*Report, error) {

@@ -18,12 +18,13 @@ import (
 type checkGround int
 
 const (
-	withinLimits  checkGround = iota
-	beyondCure                // A limit fails, and no change cures that.
-	beyondLimit               // A limit fails or warns.
-	safeButFaulty             // No measured limit fails, but the agent sees a fault that Corosync tolerates.
-	routedAway                // Paths do not answer, and a route explains that.
-	tooLittleData             // The measurement cannot support a good answer.
+	withinLimits   checkGround = iota
+	beyondCure                 // A limit fails, and no change cures that.
+	beyondLimit                // A limit fails or warns.
+	safeButFaulty              // No measured limit fails, but the agent sees a fault that Corosync tolerates.
+	troubledLately             // No measured limit fails, but the agent remembers trouble.
+	routedAway                 // Paths do not answer, and a route explains that.
+	tooLittleData              // The measurement cannot support a good answer.
 )
 
 // answer returns the answer that follows from the ground.
@@ -64,6 +65,8 @@ func (c *check) decide() checkVerdict {
 		return checkVerdict{ground: safeButFaulty}
 	case incomplete && c.answered() < len(c.paths) && route >= 0:
 		return checkVerdict{ground: routedAway, route: &c.Findings[route]}
+	case c.PastTrouble != "" && len(c.Changes) == 0:
+		return checkVerdict{ground: troubledLately}
 	case incomplete:
 		return checkVerdict{ground: tooLittleData}
 	case c.firstLimit() != nil:
@@ -107,7 +110,7 @@ func (c *check) word(v checkVerdict) {
 	c.Text = text
 	c.Reasons = c.wordBasis()
 
-	c.Check.Steps = c.withGeneralSteps(steps)
+	c.Check.Steps = c.withGeneralSteps(v.ground, steps)
 	c.Next = nil
 	for _, step := range c.Check.Steps {
 		c.Next = append(c.Next, step.sentence())
@@ -127,6 +130,8 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return v.limit.Name + ": " + v.limit.Text, nil
 	case safeButFaulty:
 		return toleratedText(c.Tolerated), []NextStep{{Text: repairTolerated}}
+	case troubledLately:
+		return c.PastTrouble, []NextStep{{Text: "find what happened then, and repair that", Command: "quorumwatch incidents --since 7d"}}
 	case routedAway:
 		return v.route.Title.String(), []NextStep{{Text: v.route.Advice}}
 	case tooLittleData:
@@ -174,7 +179,7 @@ func (c *check) wordLack() (text string, next []NextStep) {
 }
 
 // withGeneralSteps adds the steps that do not depend on the ground of the answer.
-func (c *check) withGeneralSteps(next []NextStep) []NextStep {
+func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep {
 	if c.answered() < len(c.paths) {
 		next = append(next, NextStep{Text: c.getAnswers()})
 	}
@@ -191,7 +196,7 @@ func (c *check) withGeneralSteps(next []NextStep) []NextStep {
 		return slices.Insert(next, 0, NextStep{Text: repairOrCure})
 	case c.Last().needsRepair():
 		return slices.Insert(next, 0, c.Last().repairStep())
-	case c.Answer == Change && !c.tolerated:
+	case c.Answer == Change && !c.tolerated && ground != troubledLately:
 		return append(next, NextStep{Text: "disarm HA, make the changes, and check again"})
 	}
 	return next

@@ -222,7 +222,7 @@ func (f *checkFlags) ofAgent(ctx context.Context, q *question, agent *agentapi.A
 	}
 
 	loader := source.Loader{File: cmp.Or(f.plan, f.config), Sites: sites}
-	return source.Record{Agent: agent, Reading: reading, Trace: t}.Measured(loader, f.healthy)
+	return source.Record{Agent: agent, Reading: reading, Trace: t}.Measured(ctx, loader, f.healthy)
 }
 
 // ofTrace returns the measurements in a trace file.

@@ -139,7 +139,9 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 func (r *incidentsRun) search(
 	ctx context.Context, agent *agentapi.Agent, present *checker.Report, query url.Values,
 ) (list archive.Incidents, hasPages bool, err error) {
-	reported := archive.Incidents{Open: present.Incidents, Past: present.Past}
+	var reported archive.Incidents
+	reported.Open, reported.Past = present.Record()
+	reported = reported.Select("", time.Time{}) // Its lists are never null.
 
 	asked := query
 	if len(query) == 0 { // The Report has the answer, so this only finds out about the pages.

@@ -190,8 +190,8 @@ const SettledAfter = recentGapAge
 // pastLevel is the level of windows that Past reads: slots of five seconds, for a minute.
 const pastLevel = 2
 
-// Past returns the counters, gaps and round trips between two instants, in steps of five seconds. Both instants must lie within the last minute and be
-// older than SettledAfter. A gap that lasts longer than the interval counts up to its end.
+// Past returns the counters, gaps and round trips between two instants, in steps of five seconds. Both instants must lie within the last minute. The result
+// is final once they are older than SettledAfter. A gap that lasts longer than the interval counts up to its end.
 func (p *Path) Past(from, to, now time.Time) (Window, Histogram) {
 	t := p.since(now)
 	p.advance(t)

@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// Figures are the sums of a Pair, from its first lost packet to its last. Those of a coarse pair, and of one without
-// losses, cover all of it.
+// Figures are the sums of a Pair in the time of its fault, or else from its first lost packet to its last. Those of a coarse
+// pair, and of one without losses, cover all of it.
 type Figures struct {
 	From       time.Time `json:"from"`
 	To         time.Time `json:"to"`
@@ -77,6 +78,9 @@ func (p *Pair) Figures() Figures {
 	if f.To.After(p.Until) {
 		f.To = p.Until
 	}
+	if !p.faultTo.IsZero() {
+		f.From, f.To = p.faultFrom, p.faultTo
+	}
 
 	for i, total := range []*Total{&f.Out, &f.Back} {
 		w := p.ways()[i]
@@ -101,8 +105,12 @@ func (p *Pair) Measured() (first, end int) {
 	return p.span(func(b Bin, _ int) bool { return b.Sent > 0 })
 }
 
-// Lossy returns the first bin with a loss, and the end of the last one. Without losses it is Measured.
+// Lossy returns the bins of the fault, or else the first bin with a loss, and the end of the last one. Without losses it is Measured.
 func (p *Pair) Lossy() (first, end int) {
+	if !p.faultTo.IsZero() {
+		return p.BinOf(p.faultFrom), p.BinOf(p.faultTo.Add(-time.Nanosecond)) + 1
+	}
+
 	first, end = p.span(func(b Bin, i int) bool { return b.Lost > 0 || i < len(p.Undirected) && p.Undirected[i] > 0 })
 	if first == end {
 		return p.Measured()
@@ -126,20 +134,25 @@ func (p *Pair) span(matches func(b Bin, i int) bool) (first, end int) {
 	return min(first, end), end
 }
 
-// sameEdge is the largest difference between the edges of two outages that are one outage of both directions. Scattered loss
-// next to an outage moves an edge by some packets.
+// sameEdge is how far scattered loss next to an outage may move its edge.
 const sameEdge = 300 * time.Millisecond
+
+// sameCut reports whether the outages of two directions are one: they overlap for most of their time, and their edges differ by
+// no more than a stall of one host can hide.
+func sameCut(a, b Outage) bool {
+	common := instants.Earlier(a.To, b.To).Sub(instants.Later(a.From, b.From))
+	apart := max(a.From.Sub(b.From).Abs(), a.To.Sub(b.To).Abs())
+
+	return apart <= sameEdge || apart <= longestHole && 2*common >= max(a.length(), b.length())
+}
 
 // stops combines the outages of both ways.
 func (p *Pair) stops() []Stop {
-	tolerance := max(sameEdge, 2*p.Slot.Duration())
 	stops := []Stop{}
 	back := slices.Clone(p.Back.outages())
 
 	for _, out := range p.Out.outages() {
-		i := slices.IndexFunc(back, func(b Outage) bool {
-			return b.From.Sub(out.From).Abs() <= tolerance && b.To.Sub(out.To).Abs() <= tolerance
-		})
+		i := slices.IndexFunc(back, func(b Outage) bool { return sameCut(out, b) })
 		if i < 0 {
 			stops = append(stops, p.stop(out, checker.DirectionForward))
 			continue
@@ -168,14 +181,16 @@ func (p *Pair) stop(o Outage, direction checker.Direction) Stop {
 	}
 }
 
-// stopOfBoth returns the time in which both ways were out.
+// stopOfBoth returns the outage of both ways. Of two edges it takes the inner one if scattered loss explains their distance.
 func (p *Pair) stopOfBoth(out, back Outage) Stop {
-	both := Outage{From: out.From, To: out.To, Presumed: out.Presumed && back.Presumed}
-	if back.From.After(both.From) {
-		both.From = back.From
+	tolerance := max(sameEdge, 2*p.Slot.Duration())
+
+	both := Outage{From: instants.Later(out.From, back.From), To: instants.Earlier(out.To, back.To), Presumed: out.Presumed && back.Presumed}
+	if out.From.Sub(back.From).Abs() > tolerance {
+		both.From = instants.Earlier(out.From, back.From)
 	}
-	if back.To.Before(both.To) {
-		both.To = back.To
+	if out.To.Sub(back.To).Abs() > tolerance {
+		both.To = instants.Later(out.To, back.To)
 	}
 
 	s := p.stop(both, checker.DirectionBoth)

@@ -19,6 +19,11 @@ func (s Source) Follow(i *checker.Incident, old []Pair) []Pair {
 		until = i.Ended
 	}
 
+	// The fault has turned out to be older than its pairs, and the record still has their packets.
+	if len(old) > 0 && i.Since.Before(old[0].Begin) && s.Begins().Before(old[0].Begin) {
+		old = nil
+	}
+
 	pairs := make([]Pair, len(old))
 	for k := range old {
 		pairs[k] = old[k].clone()

@@ -37,6 +37,9 @@ type Pair struct {
 	During *Route          `json:"route_during,omitempty"`
 	Large  *Large          `json:"large,omitempty"`
 	Flows  *stats.FlowLoss `json:"flows,omitempty"`
+
+	// The figures cover this time, unless it is zero: see Report.LimitToFault.
+	faultFrom, faultTo time.Time
 }
 
 // End is one end of a Pair.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 )
 
 // Report is the evidence about one incident, or about a period.
@@ -23,6 +24,30 @@ type Report struct {
 	Port     uint16            `json:"port"`               // The probes go to this UDP port.
 	Incident *checker.Incident `json:"incident,omitempty"` // It is nil on the sheet of a period.
 	Pairs    []Pair            `json:"pairs"`              // The sheet shows the first one. A fault of a host has none.
+}
+
+// LimitToFault makes the figures of the pairs cover the time of the incident's fault, as the list and the messages have it.
+// The pairs reach further, and may have stray losses and the outages of other incidents there.
+func (s *Report) LimitToFault() {
+	if s.Incident.Period.To.IsZero() {
+		return
+	}
+
+	from, to := incident.Span(s.Incident)
+	outside := func(o Outage) bool { return o.To.Before(from) || o.From.After(to) }
+
+	s.Pairs = slices.Clone(s.Pairs)
+	for k := range s.Pairs {
+		p := &s.Pairs[k]
+		*p = p.clone()
+		p.faultFrom, p.faultTo = from, to
+
+		for _, w := range p.ways() {
+			if w.Outages = slices.DeleteFunc(w.Outages, outside); outside(w.Run) {
+				w.Run = Outage{}
+			}
+		}
+	}
 }
 
 // Choice selects pairs by the names, ids or addresses of their ends, and by link. An empty field selects all.

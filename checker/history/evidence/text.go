@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // Title returns what was wrong in an incident, without its consequences.
@@ -137,7 +138,7 @@ func (s *Report) Lead() string {
 	switch {
 	case p.Coarse:
 		sentences = append(sentences, fmt.Sprintf("The figures cover the time %s UTC.", period))
-	case p.lost() == 0:
+	case f.Out.Lost+f.Back.Lost == 0:
 		sentences = append(sentences, fmt.Sprintf("No small packet was lost %s UTC.", period))
 	case oneWay && len(f.Stops) > 0:
 		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", period))
@@ -155,6 +156,9 @@ func (s *Report) Lead() string {
 		}
 		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", outages, length))
 	}
+	if s.Incident != nil && s.Incident.Period.Lasts {
+		sentences = append(sentences, "The fault has not ended.")
+	}
 	sentences = append(sentences, p.routeSentence(), s.hostSentence(p))
 	return strings.Join(strings.Fields(strings.Join(sentences, " ")), " ")
 }
@@ -169,7 +173,7 @@ func (s *Report) leadWithoutPairs() string {
 	case i.Cause.IsLocal() || i.Place.Host:
 		why = "The fault lay in a host, so there is nothing to show to a provider."
 	}
-	return fmt.Sprintf("It showed %s UTC. %s", Period(i.Since, i.Since.Add(incident.Lasted(i))), why)
+	return fmt.Sprintf("It showed %s UTC. %s", Period(incident.Span(i)), why)
 }
 
 // routeSentence says how the route during the fault differed. It is empty if it did not, or if that is unknown.
@@ -236,7 +240,7 @@ func (s *Report) Method() string {
 		text += fmt.Sprintf(" %s %s as loss between the outages.", format.Count(n, "short outage"), format.Plural(n, "counts", "count"))
 	}
 
-	missing := f.To.Sub(f.From) - time.Duration(min(f.Out.Sent, f.Back.Sent))*p.Slot.Duration()
+	missing := instants.Earlier(f.To, p.Until).Sub(f.From) - time.Duration(min(f.Out.Sent, f.Back.Sent))*p.Slot.Duration()
 	if missing > time.Second && !p.Coarse && !p.Reflector {
 		text += fmt.Sprintf(" %s of the period were not measured, and do not count.", format.Round(missing))
 	}

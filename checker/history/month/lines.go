@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 )
 
@@ -21,15 +22,43 @@ type line struct {
 	link int
 }
 
-// lineChart is the chart of the path that has lost most on a line.
-type lineChart struct {
-	chart.Smoke
-	line line
-	lost uint64
+// Lines are the lines of a node, the worst first.
+type Lines []Line
+
+// Line is the month of a line, as its worst path has had it.
+type Line struct {
+	Name  string // such as "link 0 to site b"
+	Chart chart.Smoke
+
+	Loss float64 // It is a share of the packets, outside of outages.
+
+	// Each is zero if the line has had nothing of the kind.
+	LossiestHour, SlowestHour Hour
+
+	line   line
+	series history.Series
+
+	// harm is the time that its lost and late packets and its outages add up to.
+	harm time.Duration
 }
 
-// Lines returns a chart for each line of the node, those that have lost most packets first. They begin at an instant.
-func Lines(in Input, begin time.Time) ([]chart.Smoke, error) {
+// Hour is what a path did in one hour.
+type Hour struct {
+	Begin time.Time
+	Loss  float64
+	Trip  time.Duration // A hundredth of the round trips took longer in its worst five minutes.
+}
+
+const (
+	// A path that has no answer for this long has an outage, or the agent at its other end does not run.
+	leastSilence = time.Second
+
+	// A packet is late if its round trip takes this much longer than the shortest.
+	late = 100 * time.Millisecond
+)
+
+// MakeLines returns the lines of the node from an instant on.
+func MakeLines(in Input, begin time.Time) (Lines, error) {
 	r := in.Report
 	step := stepOfLines(r.At.Sub(begin))
 	frame := chart.Smoke{Axis: chart.Axis{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}}
@@ -45,38 +74,184 @@ func Lines(in Input, begin time.Time) ([]chart.Smoke, error) {
 		}
 	}
 
-	var worst []lineChart
+	var all Lines
 	for k := range r.Paths {
-		p := &r.Paths[k]
-		c := lineChart{Smoke: frame, line: lineOf(r, p)}
-		c.Title = fmt.Sprintf("%s to %s, link %d", r.Node.Name, p.Peer.Name, p.Link)
-		if c.Points, err = in.Points(history.Series{Peer: p.Peer.ID, Link: p.Link}, frame.From, frame.To, step); err != nil {
+		l, err := in.readLine(&r.Paths[k], frame)
+		if err != nil {
 			return nil, err
 		}
-		for n := range c.Points {
-			c.lost += c.Points[n].Lost
+		all = keepWorst(all, l)
+	}
+
+	var scale chart.Scale
+	for k := range all {
+		scale = scale.Widen(all[k].Chart)
+		if err := in.findWorstHours(&all[k]); err != nil {
+			return nil, err
 		}
-
-		worst = keepWorst(worst, c)
+	}
+	for k := range all {
+		all[k].Chart.Scale = scale
 	}
 
-	charts := make([]chart.Smoke, len(worst))
-	for k := range worst {
-		charts[k] = worst[k].Smoke
-	}
-
-	return charts, nil
+	return all, nil
 }
 
-// keepWorst adds a chart, unless its line has a worse one. Points are large, so it keeps only maxLines.
-func keepWorst(all []lineChart, c lineChart) []lineChart {
-	switch k := slices.IndexFunc(all, func(o lineChart) bool { return o.line == c.line }); {
-	case k < 0:
-		all = append(all, c)
-	case c.lost > all[k].lost:
-		all[k] = c
+// readLine returns a line as one of its paths has had it.
+func (in Input) readLine(p *checker.Path, frame chart.Smoke) (l Line, err error) {
+	r := in.Report
+	l = Line{Chart: frame, line: lineOf(r, p), series: history.Series{Peer: p.Peer.ID, Link: p.Link}}
+
+	l.Chart.Title = fmt.Sprintf("%s to %s", r.Node.Name, p.Peer.Name)
+	l.Name = fmt.Sprintf("link %d to %s", p.Link, p.Peer.Name)
+	if l.line.site != "" {
+		l.Name = fmt.Sprintf("link %d to site %s", p.Link, l.line.site)
 	}
-	slices.SortStableFunc(all, func(a, b lineChart) int { return cmp.Compare(b.lost, a.lost) })
+
+	if l.Chart.Points, err = in.withoutSilences(l.series, frame.From, frame.To, frame.Step); err != nil {
+		return l, err
+	}
+	l.Chart.Outages = in.outagesOf(incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), frame.From)
+
+	var sent float64
+	for k, loss := range l.Chart.Losses() {
+		x := &l.Chart.Points[k]
+		sent += float64(x.Sent)
+		l.Loss += loss * float64(x.Sent)
+
+		if isLate(x) {
+			loss += 0.01
+		}
+		l.harm += time.Duration(loss * float64(x.Length))
+	}
+	l.Loss /= max(sent, 1)
+
+	for _, o := range l.Chart.Outages {
+		l.harm += o.Length
+	}
+	return l, nil
+}
+
+// isLate reports whether at least a hundredth of the packets of a point were late.
+func isLate(p *history.Point) bool { return (p.P99 - p.Least).Duration() >= late }
+
+// withoutSilences returns the points of a path without the probes of its silences. They are no loss, and an agent that was stopped
+// for an update is no fault of its line. A point knows only its longest silence, so such a point is read again in short steps.
+func (in Input) withoutSilences(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error) {
+	points, err := in.Points(s, from, to, step)
+
+	for k := 0; err == nil && k < len(points); k++ {
+		p := &points[k]
+		if p.WorstGap.Duration() < leastSilence || p.Lost == 0 {
+			continue
+		}
+
+		var parts []history.Point
+		parts, err = in.Points(s, p.At, p.At.Add(step), min(step, fine))
+		p.Sent, p.Lost, p.LostForward, p.LostBackward, p.WorstGap = 0, 0, 0, 0, 0
+
+		for n := range parts {
+			x := &parts[n]
+			silent := probesInSilence(x)
+
+			p.Sent += x.Sent - silent
+			p.Lost += x.Lost - silent
+			p.LostForward += x.LostForward * (x.Lost - silent) / max(x.Lost, 1)
+			p.LostBackward += x.LostBackward * (x.Lost - silent) / max(x.Lost, 1)
+		}
+	}
+
+	return points, err
+}
+
+// probesInSilence returns how many probes the longest silence of a point has taken, including one at each of its edges.
+func probesInSilence(p *history.Point) uint64 {
+	if p.WorstGap.Duration() < leastSilence || p.Length <= 0 {
+		return 0
+	}
+
+	return min(p.Lost, p.Sent, uint64(float64(p.Sent)*float64(p.WorstGap)/float64(p.Length))+2)
+}
+
+// outagesOf returns the longest silence of each cut of a path since an instant.
+func (in Input) outagesOf(path incident.Path, begin time.Time) (all []chart.Outage) {
+	for k := range in.Incidents {
+		i := &in.Incidents[k]
+		from, to := incident.Span(i)
+
+		if i.Cause == incident.Cut && i.Place.Concerns(path) && i.WorstGap.Duration() >= leastSilence && to.After(begin) {
+			all = append(all, chart.Outage{At: from.In(in.Report.At.Location()), Length: min(i.WorstGap.Duration(), to.Sub(from))})
+		}
+	}
+
+	return all
+}
+
+// findWorstHours looks for the worst hours of a line in the worst columns of its chart.
+func (in Input) findWorstHours(l *Line) error {
+	var lossiest, slowest *history.Point
+	for k := range l.Chart.Points {
+		p := &l.Chart.Points[k]
+		if p.Lost > 0 && (lossiest == nil || p.Lost > lossiest.Lost) {
+			lossiest = p
+		}
+		if isLate(p) && (slowest == nil || p.P99 > slowest.P99) {
+			slowest = p
+		}
+	}
+
+	if lossiest != nil {
+		hours, err := in.hoursAround(l, lossiest.At)
+		if err != nil {
+			return err
+		}
+		l.LossiestHour = slices.MaxFunc(hours, func(a, b Hour) int { return cmp.Compare(a.Loss, b.Loss) })
+	}
+
+	if slowest != nil {
+		hours, err := in.hoursAround(l, slowest.At)
+		if err != nil {
+			return err
+		}
+		l.SlowestHour = slices.MaxFunc(hours, func(a, b Hour) int { return cmp.Compare(a.Trip, b.Trip) })
+	}
+	return nil
+}
+
+// hoursAround returns the hours of the node's clock that a column of a line's chart touches. There is at least one.
+func (in Input) hoursAround(l *Line, column time.Time) (hours []Hour, err error) {
+	local := column.In(in.Report.At.Location())
+	begin := local.Add(-time.Duration(local.Minute()) * time.Minute)
+
+	for ; begin.Before(column.Add(l.Chart.Step)); begin = begin.Add(time.Hour) {
+		var part chart.Smoke
+		if part.Points, err = in.withoutSilences(l.series, begin, begin.Add(time.Hour), fine); err != nil {
+			return nil, err
+		}
+
+		h, sent := Hour{Begin: begin}, 0.0
+		for k, loss := range part.Losses() {
+			p := &part.Points[k]
+			sent += float64(p.Sent)
+			h.Loss += loss * float64(p.Sent)
+			h.Trip = max(h.Trip, p.P99.Duration())
+		}
+		h.Loss /= max(sent, 1)
+		hours = append(hours, h)
+	}
+
+	return hours, nil
+}
+
+// keepWorst adds a path, unless its line has a worse one. Points are large, so it keeps only maxLines.
+func keepWorst(all Lines, l Line) Lines {
+	switch k := slices.IndexFunc(all, func(o Line) bool { return o.line == l.line }); {
+	case k < 0:
+		all = append(all, l)
+	case l.harm > all[k].harm:
+		all[k] = l
+	}
+	slices.SortStableFunc(all, func(a, b Line) int { return cmp.Compare(b.harm, a.harm) })
 
 	return all[:min(len(all), maxLines)]
 }

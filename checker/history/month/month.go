@@ -53,6 +53,7 @@ type Entry struct {
 	Key      string           `json:"key"`
 	Title    string           `json:"title"`
 	Cost     string           `json:"cost,omitempty"`
+	Cause    incident.Cause   `json:"cause"`
 	Worst    checker.Severity `json:"worst"`
 	Since    time.Time        `json:"since"`
 	Lasted   checker.Seconds  `json:"lasted"`
@@ -153,7 +154,7 @@ func entries(incidents []checker.Incident, begin time.Time) []Entry {
 		}
 
 		e := Entry{
-			Key: i.Key, Title: evidence.Title(i), Cost: evidence.Cost(i), Worst: i.Worst,
+			Key: i.Key, Title: evidence.Title(i), Cost: evidence.Cost(i), Cause: i.Cause, Worst: i.Worst,
 			Since: i.Since, Lasted: checker.Seconds(incident.Lasted(i)), Open: i.Ended.IsZero(), Split: !i.Split.IsZero(),
 		}
 		for n := range i.Resets {

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -30,6 +31,10 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	default:
 		cut := !outcome.IsZero() && tell.Split.Transitive && cutAcross(tell.Facts, i)
 		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)
+	}
+
+	if i.Cause == incident.Loss && i.Period.Loss.Lost >= onset.FewLost {
+		a.Fault.Past = wholeFault(i, a.Fault.Where).Past
 	}
 
 	over := isOver(tell.Facts, i)

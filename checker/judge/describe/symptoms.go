@@ -59,6 +59,7 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 			i.Split = f.Split.Since
 		}
 	}
+	describeLasting(prev.Lasting, next.Lasting)
 
 	return next
 }
@@ -84,6 +85,7 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 		Peers:        facts.PeerIncidents(f),
 		Countdowns:   facts.Countdowns(f),
 		LossAnalysis: f.LossAnalysis,
+		Losses:       f.In.Losses,
 		Raised:       f.Raised,
 		FailingLoss:  f.In.FailingLoss,
 		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },

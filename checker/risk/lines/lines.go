@@ -291,6 +291,9 @@ func (s *Analyzer) describe(in Input, loss steadyLoss, recurring placedInterrupt
 	if p.interruptions != nil {
 		line.Interruptions = recurring.Interruptions
 		paths = append(paths, recurring.paths...)
+		if all := s.interruptions.all; len(all) > 0 {
+			line.First, line.Last = timeOf(in.Record, all[0].from), timeOf(in.Record, all[len(all)-1].until)
+		}
 
 		if p.interruptions.rate >= p.loss.perHour() {
 			line.Since = in.Now.Add(-line.Interruptions.Over.Duration())

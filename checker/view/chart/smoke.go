@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -21,6 +22,32 @@ type Smoke struct {
 
 	TokenLosses []time.Time
 	Changes     []time.Time // of corosync.conf
+	Outages     []Outage    // Their probes are no part of Points.
+
+	// Scale is the top of the panels, so that charts can be compared. The zero value fits the points.
+	Scale Scale
+}
+
+// Outage is a time in which a path carried nothing.
+type Outage struct {
+	At     time.Time
+	Length time.Duration
+}
+
+// Scale is the slowest round trip and the greatest loss of a chart.
+type Scale struct {
+	Trip format.Seconds
+	Loss float64
+}
+
+// Widen returns the Scale that also fits the points of a chart.
+func (s Scale) Widen(c Smoke) Scale {
+	s.Loss = slices.Max(append(c.Losses(), s.Loss))
+	for k := range c.Points {
+		s.Trip = max(s.Trip, slowTrip(&c.Points[k]))
+	}
+
+	return s
 }
 
 // Geometry: a label and the marks, the round trips, a label, and the loss.
@@ -87,12 +114,9 @@ func (c Smoke) Losses() []float64 {
 // SVG draws the chart.
 func (c Smoke) SVG() template.HTML {
 	losses := c.Losses()
-	mostLost := slices.Max(append([]float64{0}, losses...))
+	own, scale := Scale{}.Widen(c), c.Scale.Widen(c)
+	slowest, mostLost := own.Trip, own.Loss
 
-	var slowest format.Seconds
-	for k := range c.Points {
-		slowest = max(slowest, slowTrip(&c.Points[k]))
-	}
 	trips, loss := "Round trip, up to "+format.Time(slowest.Duration()), "Loss, up to "+format.Loss(mostLost)
 	switch {
 	case len(c.Points) == 0:
@@ -100,12 +124,15 @@ func (c Smoke) SVG() template.HTML {
 	case mostLost == 0:
 		loss = "Loss: none"
 	}
+	if len(c.Outages) > 0 {
+		loss += ", apart from " + format.Count(len(c.Outages), "outage")
+	}
 
 	f := newFrame(c.Axis, bottom, c.Title+". "+trips+". "+loss)
 	f.label(0, 14, trips)
 	f.label(0, lossTop-6, loss)
-	f.panel("bars", tripsTop, tripsHeight, c.trips(slowest, losses))
-	f.panel("bars", lossTop, lossHeight, c.bars(mostLost, losses))
+	f.panel("bars", tripsTop, tripsHeight, c.trips(scale.Trip, losses))
+	f.panel("bars", lossTop, lossHeight, c.bars(scale.Loss, losses))
 	c.marks(f)
 
 	return f.finish()
@@ -157,6 +184,13 @@ func (c Smoke) marks(f *frame) {
 
 	for _, at := range c.TokenLosses {
 		fmt.Fprintf(f, sign, "lost", c.x(at), marksBase, "✕")
+	}
+	for _, o := range c.Outages {
+		x := c.x(instants.Later(o.At, c.From))
+		fmt.Fprintf(f, `<line class="outage" x1="%.1f%%" x2="%.1f%%" y1="%d" y2="%d"/>`, x, x, lossTop, bottom)
+		fmt.Fprintf(f, `<rect class="critical" fill="currentColor" x="%.1f%%" y="%d" width="%.1f%%" height="%d"/>`,
+			x, lossTop, c.x(o.At.Add(o.Length))-x, lossHeight)
+		fmt.Fprintf(f, sign, "lost", x, lossTop+10, "▼")
 	}
 	for _, at := range c.Changes {
 		fmt.Fprintf(f, `<line class="limit" x1="%.1f%%" x2="%.1f%%" y1="%d" y2="%d"/>`, c.x(at), c.x(at), tripsTop, bottom)

@@ -46,7 +46,8 @@ func (o Overview) ring(axis chart.Axis) template.HTML {
 		t.Bars = append(t.Bars, bar)
 	}
 
-	for _, i := range slices.Concat(r.Past, r.Incidents) {
+	open, past := r.Record()
+	for _, i := range slices.Concat(past, open) {
 		trouble := view.Incident(&i)
 		t.Flags = append(t.Flags, chart.Flag{
 			At:   i.Since,
@@ -59,6 +60,9 @@ func (o Overview) ring(axis chart.Axis) template.HTML {
 	return t.SVG()
 }
 
+// leastBar is the height of a bar without any margin, so that it can be seen.
+const leastBar = 0.1
+
 // marginBar returns the bar of a point of the ring. token is the timeout for a point that has none.
 func marginBar(p *history.Point, token time.Duration) chart.Bar {
 	gap := p.WorstGap.Duration()
@@ -66,8 +70,15 @@ func marginBar(p *history.Point, token time.Duration) chart.Bar {
 
 	bar := chart.Bar{Height: share, Mark: view.MarkOfMargin(1 - share)}
 	bar.Text = format.Time(gap) + " without the token, margin " + format.Margin(1-share)
-	if p.TokenLosses > 0 || share >= 1 {
+
+	// The margin is that of a model, and covers the ten seconds before. Only Corosync can say that the token was lost.
+	switch {
+	case p.TokenLosses > 0:
 		bar = chart.Bar{Height: 1, Mark: view.Critical, Text: "the token was lost"}
+	case p.Quorum == checker.No:
+		bar.Mark, bar.Height = view.Critical, 1
+	case bar.Mark == view.Critical || share > 1-leastBar:
+		bar.Mark, bar.Height = view.Warning, min(share, 1-leastBar)
 	}
 	if p.Quorum == checker.No {
 		bar.Text += ", no quorum"

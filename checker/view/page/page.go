@@ -164,15 +164,6 @@ func (o Overview) Matrix() view.Matrix { return view.NewMatrix(o.Report) }
 // Picture draws the state of all paths.
 func (o Overview) Picture(m view.Matrix) template.HTML { return chart.Matrix(&m, o.URL) }
 
-// Ended returns the incidents that are over.
-func (o Overview) Ended() []view.Trouble {
-	var out []view.Trouble
-	for i := range o.Report.Past {
-		out = append(out, view.Incident(&o.Report.Past[i]))
-	}
-	return out
-}
-
 // endedIncident is an incident that is over. Lasted leaves out its calm period, as all messages and commands do.
 type endedIncident struct {
 	view.Trouble
@@ -180,8 +171,9 @@ type endedIncident struct {
 }
 
 func endedIncidents(r *checker.Report) (all []endedIncident) {
-	for k := range r.Past {
-		all = append(all, endedIncident{view.Incident(&r.Past[k]), incident.Lasted(&r.Past[k])})
+	_, past := r.Record()
+	for k := range past {
+		all = append(all, endedIncident{view.Incident(&past[k]), incident.Lasted(&past[k])})
 	}
 
 	return all

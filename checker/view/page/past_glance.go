@@ -27,7 +27,8 @@ type glanceView struct {
 func (v glanceView) Cells() (cells []cell) {
 	for n, d := range v.Days {
 		text := d.Begin.Format("Mon 2 Jan: ") + describe(d.Worst, true)
-		cells = append(cells, cell{X: percent(float64(n) / float64(len(v.Days))), Class: class(d.Worst), Y: top(d.Worst), Text: text})
+		x := percent(float64(n) / float64(len(v.Days)))
+		cells = append(cells, cell{X: x, Class: class(d.Worst, true), Y: top(d.Worst, true), Text: text})
 	}
 	return cells
 }
@@ -49,7 +50,7 @@ func (v glanceView) Scope() string {
 }
 
 // CallClass grades the closest call.
-func (v glanceView) CallClass() string { return class(v.Closest.Worst) }
+func (v glanceView) CallClass() string { return class(v.Closest.Worst, true) }
 
 // CallResult says how close the closest call was.
 func (v glanceView) CallResult() string {

@@ -9,19 +9,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Month draws a month with the charts of its lines. root leads to the front page of the agent; a file has none.
-func (p PastPages) Month(m *month.Month, lines []chart.Smoke, root string) (PastPage, error) {
+// Month draws a month with its lines. root leads to the front page of the agent; a file has none.
+func (p PastPages) Month(m *month.Month, lines month.Lines, root string) (PastPage, error) {
 	return p.draw("month", "The month", monthView{Month: m, Lines: lines, Root: root})
 }
 
 // monthView is the data of the template.
 type monthView struct {
 	*month.Month
-	Lines []chart.Smoke
+	Lines month.Lines
 	Root  string
 }
 
@@ -72,7 +71,7 @@ func (v monthView) Rows() []dayRow {
 		d := &v.Days[i]
 		row := dayRow{Begin: d.Begin}
 		if worst := d.Worst(); worst.Measured {
-			row.Class = class(worst)
+			row.Class = class(worst, v.Clustered)
 			row.Worst = worst.Margin()
 			if !v.Clustered {
 				row.Worst = format.Time(worst.Gap.Duration())
@@ -100,12 +99,12 @@ func (v monthView) Rows() []dayRow {
 	return rows
 }
 
-// class grades an hour or a day.
-func class(w month.Worst) string {
+// class grades an hour or a day. In a cluster the margin is that of a model, so only Corosync's own losses are critical.
+func class(w month.Worst, clustered bool) string {
 	switch {
 	case !w.Measured:
 		return "none"
-	case w.Share >= 1 || w.NoQuorum:
+	case w.TokenLosses > 0, w.NoQuorum, w.Share >= 1 && !clustered:
 		return "critical"
 	case w.Share >= month.High:
 		return "warning"
@@ -114,13 +113,11 @@ func class(w month.Worst) string {
 }
 
 // top returns where the bar of an hour or a day begins. Its height is the margin, but a lost token fills it.
-func top(w month.Worst) string {
-	const leastHeight = 0.1
-
-	if class(w) == "critical" {
+func top(w month.Worst, clustered bool) string {
+	if class(w, clustered) == "critical" {
 		return "0"
 	}
-	return percent(min(w.Share, 1-leastHeight))
+	return percent(min(w.Share, 1-leastBar))
 }
 
 // cells returns the hours of a day that have begun.
@@ -131,7 +128,7 @@ func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
 			break
 		}
 
-		c := cell{X: percent(float64(hour) / 24), Class: class(w), Y: top(w)}
+		c := cell{X: percent(float64(hour) / 24), Class: class(w, v.Clustered), Y: top(w, v.Clustered)}
 		c.Text = fmt.Sprintf("%s %02d:00: %s", d.Begin.Format("2 Jan"), hour, describe(w, v.Clustered))
 		for _, n := range notes {
 			if n.Sign != "" && n.At.Hour() == hour && c.Class != "critical" {
@@ -174,7 +171,7 @@ func (v monthView) notes() (notes []note) {
 
 		n.Rest = fmt.Sprintf("for %s. %s", format.Round(e.Lasted.Duration()), e.Cost)
 		if e.Open {
-			n.Rest = "(open). " + e.Cost
+			n.Rest = fmt.Sprintf("for %s so far (open). %s", format.Round(e.Lasted.Duration()), e.Cost)
 		}
 		if v.Root != "" {
 			n.URL = template.URL(v.Root + view.IncidentLink(e.Key, e.Since))

@@ -68,11 +68,46 @@ type status struct {
 
 // Status returns the state of the incident.
 func (v sheetView) Status() status {
+	if v.Incident.Period.Lasts {
+		return status{view.Warning, "It has not ended at " + v.Made.UTC().Format(time.TimeOnly) + "."}
+	}
 	if v.Incident.Ended.IsZero() {
 		return status{view.Incident(v.Incident).Mark, "It is open at " + v.Made.UTC().Format(time.TimeOnly) + "."}
 	}
 	return status{view.Fine, "It is over."}
 }
+
+// Zone relates UTC to the node's time, which the lists and messages have. It is empty if that is UTC.
+func (v sheetView) Zone() string {
+	at := v.Made
+	if v.Incident != nil {
+		at = v.Incident.Since.In(at.Location())
+	}
+	if _, offset := at.Zone(); offset == 0 {
+		return ""
+	}
+
+	return at.UTC().Format("15:04 UTC is ") + at.Format("15:04 MST")
+}
+
+// eventRow is a line of a timeline.
+type eventRow struct{ Time, What string }
+
+// eventRows returns events with their times in a zone, and with their dates if these differ.
+func eventRows(events []incident.Event, zone *time.Location) (rows []eventRow) {
+	layout := time.TimeOnly
+	if n := len(events); n > 0 && events[0].At.In(zone).YearDay() != events[n-1].At.In(zone).YearDay() {
+		layout = "2 Jan " + layout
+	}
+
+	for _, e := range events {
+		rows = append(rows, eventRow{e.At.In(zone).Format(layout), e.What})
+	}
+	return rows
+}
+
+// Timeline returns all events of the incident, in the node's time.
+func (v sheetView) Timeline() []eventRow { return eventRows(v.Incident.Timeline, v.Made.Location()) }
 
 // Download returns the address of the sheet in a format.
 func (v sheetView) Download(format string) template.URL {
@@ -282,7 +317,9 @@ func (v sheetView) Costs() string {
 func (v sheetView) Reason() string { return format.Clip(evidence.Reason(v.Incident), 220) }
 
 // eventsLeftOut are the kinds of events that tell a provider nothing.
-var eventsLeftOut = []incident.EventKind{incident.EventFirstSign, incident.EventSeverity, incident.EventCause, incident.EventPressure}
+var eventsLeftOut = []incident.EventKind{
+	incident.EventFirstSign, incident.EventLastSign, incident.EventSeverity, incident.EventCause, incident.EventPressure,
+}
 
 // eventImportance ranks the kinds of events. Those that it lacks are the least important.
 var eventImportance = map[incident.EventKind]int{
@@ -296,7 +333,7 @@ var eventImportance = map[incident.EventKind]int{
 }
 
 // Events returns what happened to the cluster. If the sheet has no room for all of it, it returns the most important.
-func (v sheetView) Events() []incident.Event {
+func (v sheetView) Events() []eventRow {
 	timeline := slices.Clone(v.Incident.Timeline)
 	all := slices.DeleteFunc(timeline, func(e incident.Event) bool {
 		return slices.Contains(eventsLeftOut, e.Kind) || e.What == v.Incident.Reason
@@ -310,5 +347,5 @@ func (v sheetView) Events() []incident.Event {
 	for _, i := range largest(all, room, importance) {
 		events = append(events, incident.Event{At: all[i].At, Kind: all[i].Kind, What: format.Clip(all[i].What, 90)})
 	}
-	return events
+	return eventRows(events, time.UTC)
 }

@@ -47,12 +47,17 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 	r := o.Report
 	axis := o.fit(s, last, stored)
 	points := o.points(s, axis)
-	token, slowest, mostLost := r.Timeouts.Token.Duration(), time.Duration(0), 0.01
+	token, slowest, mostLost := r.Timeouts.Token.Duration(), time.Duration(0), 0.0
 	lost := map[*history.Point]float64{}
 	for i, loss := range (chart.Smoke{Points: points}).Losses() {
 		lost[&points[i]] = loss
 		slowest, mostLost = max(slowest, points[i].P99.Duration()), max(mostLost, loss)
 	}
+	lossScale, lossText := max(mostLost, 0.01), "none"
+	if mostLost > 0 {
+		lossText = "up to " + format.Loss(mostLost)
+	}
+
 	clustered := token > 0
 	limit := "token lost at " + format.Time(token)
 	if !clustered {
@@ -79,9 +84,9 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 			}
 			return b
 		}),
-		draw("Packets lost", format.Percent(mostLost), false, func(p *history.Point) chart.Bar {
+		draw("Packets lost", lossText, false, func(p *history.Point) chart.Bar {
 			return chart.Bar{
-				Height: lost[p] / mostLost, Mark: view.Warning,
+				Height: lost[p] / lossScale, Mark: view.Warning,
 				Text: fmt.Sprintf("%s; %d of %d probes had no answer: %d were lost on the way to the peer, %d on the way back",
 					format.Loss(lost[p]), p.Lost, p.Sent, p.LostForward, p.LostBackward),
 			}

@@ -27,7 +27,8 @@ func aboutSlowFault(r *checker.Report, file bool) bool { return !file && view.Sl
 func slowFaultOf(r *checker.Report, past Past) slowFault {
 	i := view.SlowSubject(r)
 
-	since := i.Since.In(r.At.Location())
+	since, _ := incident.Span(i)
+	since = since.In(r.At.Location())
 	layout := "15:04"
 	if r.At.Sub(since) > 12*time.Hour {
 		layout = "2 January, 15:04"
@@ -61,7 +62,8 @@ func (o Overview) smoke(i *checker.Incident, path *checker.Path) *chart.Smoke {
 	const before, longest = 45 * time.Second, 7 * 24 * time.Hour
 
 	r := o.Report
-	lasted := r.At.Sub(i.Since)
+	since, _ := incident.Span(i)
+	lasted := r.At.Sub(since)
 	length := min(lasted+max(lasted/5, before), longest)
 	axis := o.axis(length, stepOf(length))
 
@@ -74,7 +76,6 @@ func (o Overview) smoke(i *checker.Incident, path *checker.Path) *chart.Smoke {
 	// The newest seconds are not in the history yet. An empty end would look like the end of the fault.
 	if n := len(c.Points); n > 0 && c.Step == history.Step {
 		c.To = c.Points[n-1].At.Add(c.Step).In(r.At.Location())
-		c.End = c.To.Format("15:04:05")
 	}
 
 	c.MarkTokens(o.points(history.Series{}, c.Axis))

@@ -55,7 +55,7 @@ func (d *Document) removeFreeText() {
 		s.Reason = ""
 	}
 
-	for _, incidents := range [][]checker.Incident{d.Report.Incidents, d.Report.Noted, d.Report.Past} {
+	for _, incidents := range [][]checker.Incident{d.Report.Incidents, d.Report.Noted, d.Report.Past, d.Report.Lasting} {
 		for k := range incidents {
 			i := &incidents[k]
 			i.Muted = i.MutedBy

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -76,6 +77,7 @@ func (h *historian) instant(wall time.Time) time.Time { return h.now.Add(wall.Su
 
 // step adds the points that have become final, and writes them when that is due.
 func (h *historian) step() {
+	h.history.Preview(nil)
 	if rep := h.reports.Latest(); rep != nil && h.now.Sub(rep.At) < history.Step { // An old Report says nothing about now.
 		h.note(rep)
 	}
@@ -87,13 +89,30 @@ func (h *historian) step() {
 
 	due := h.now.Sub(h.written) > historyEvery+history.Step || h.failed && h.now.Sub(h.written) >= stateEvery
 	for h.wall.Sub(h.next) >= history.Step+stats.SettledAfter {
-		h.paths()
+		h.eachPath(h.next, h.history.Add)
 		h.next = h.next.Add(history.Step)
 		due = due || h.next.Equal(h.next.Truncate(historyEvery))
 	}
+	h.preview()
+
 	if due {
 		h.write()
 	}
+}
+
+// preview shows the points that are not final yet.
+func (h *historian) preview() {
+	points := map[history.Series][]history.Point{}
+	add := func(s history.Series, p history.Point) { points[s] = append(points[s], p) }
+
+	if h.ring.Length > 0 {
+		add(history.Series{}, h.ring)
+	}
+	for at := h.next; h.wall.Sub(at) >= time.Second; at = at.Add(history.Step) {
+		h.eachPath(at, add)
+	}
+
+	h.history.Preview(points)
 }
 
 // recallRing passes the ring's last day to the judge.
@@ -144,17 +163,19 @@ func (h *historian) note(r *checker.Report) {
 	}
 }
 
-// paths adds a point of each path.
-func (h *historian) paths() {
+// eachPath passes on the point of each path that begins at a time of the wall clock.
+func (h *historian) eachPath(at time.Time, take func(history.Series, history.Point)) {
 	prober := h.probes.Latest()
 	plan := h.plans()
 	if prober == nil || plan == nil {
 		return
 	}
-	from := h.instant(h.next)
+
+	from := h.instant(at)
+	to := instants.Earlier(from.Add(history.Step), h.now)
 	for path, peer := range plan.owners {
-		if w, trips, known := prober.Past(path, from, from.Add(history.Step), h.now); known {
-			h.history.Add(history.Series{Peer: peer.node, Link: peer.link}, history.NewPath(h.next, w, trips))
+		if w, trips, known := prober.Past(path, from, to, h.now); known {
+			take(history.Series{Peer: peer.node, Link: peer.link}, history.NewPath(at, w, trips))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -39,6 +40,7 @@ type sources struct {
 	exposure        *exposure
 	livenessChecker *livenessChecker
 	role            *role
+	losses          func() []incident.MeasuredLoss
 }
 
 // outputs are the parts that the judge passes its results to. None of them makes it wait.
@@ -211,6 +213,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last, OnlyCorosync: onlyCorosync},
 		Counters:      j.counters.Latest(now),
 		Disk:          j.disk.Latest(now),
+		Losses:        j.losses(),
 		Probing:       j.probes.probing(now),
 		Proxmox:       j.pve(),
 		FenceLog:      j.fenceLog.Latest(),

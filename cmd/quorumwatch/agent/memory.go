@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -109,16 +110,13 @@ func (j *judgeTask) queueMemory(withRecord bool) {
 
 // incidentsChanged reports whether an incident began, ended, or has a new line in its timeline.
 func incidentsChanged(old, rep *checker.Report) bool {
-	if old == nil || len(old.Incidents) != len(rep.Incidents) {
-		return old != nil
+	same := func(was, is checker.Incident) bool {
+		sameEvents := len(was.Timeline) == len(is.Timeline) && was.Timeline[len(was.Timeline)-1] == is.Timeline[len(is.Timeline)-1]
+
+		return was.Key == is.Key && was.Period.Lasts == is.Period.Lasts && sameEvents
 	}
-	for i := range rep.Incidents {
-		was, is := &old.Incidents[i], &rep.Incidents[i]
-		if was.Key != is.Key || len(was.Timeline) != len(is.Timeline) || was.Timeline[len(was.Timeline)-1] != is.Timeline[len(is.Timeline)-1] {
-			return true
-		}
-	}
-	return false
+
+	return old != nil && !(slices.EqualFunc(old.Incidents, rep.Incidents, same) && slices.EqualFunc(old.Lasting, rep.Lasting, same))
 }
 
 // memoryStore reads and writes the files of the memory and of the record.

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -203,8 +204,11 @@ func (j *judgeTask) recall(now time.Time, s stored) {
 	j.sites.located = m.Located
 	j.sites.recall(now, m.Sites, m.Trips)
 
+	shown, _ := facts.SplitNoted(j.state.Incidents.Open)
+	open, _ := incident.Record(slices.Concat(shown, j.state.Conditions.Open), j.state.Incidents.Lasting, nil)
+
 	select {
-	case j.memoryStore.recalled <- slices.Concat(j.state.Incidents.Open, j.state.Conditions.Open):
+	case j.memoryStore.recalled <- open:
 	default: // The judge never waits.
 	}
 }

@@ -43,7 +43,7 @@ func same(old, newer *checker.Incident) bool {
 // merge returns the entries with the incidents of a Report, in the order in which they became known. It does not change old.
 func merge(old []entry, r *checker.Report) []entry {
 	entries := slices.Clone(old)
-	reported := slices.Concat(r.Incidents, r.Past)
+	reported := slices.Concat(r.Record())
 	slices.SortStableFunc(reported, func(a, b checker.Incident) int { return a.Opened.Compare(b.Opened) })
 
 	present := map[int]bool{}
@@ -79,10 +79,6 @@ func recall(old []entry, open []checker.Incident) []entry {
 	entries := slices.Clone(old)
 
 	for _, i := range open {
-		if i.Worst < checker.Warning { // A fault that is only noted is no incident.
-			continue
-		}
-
 		n := indexOf(entries, &i)
 		if n < 0 {
 			n = len(entries)
@@ -135,7 +131,7 @@ func (e *entry) merged() bool {
 // state.
 func (e *entry) vanish(reported []checker.Incident) {
 	i := &e.Incident
-	i.Ended, i.Severity = i.Warned, checker.OK
+	i.Ended, i.Severity, i.Period.Lasts = i.Warned, checker.OK, false
 	i.Advice, i.Instruction = format.Text{}, incident.Instruction{}
 	e.unsaved = true
 

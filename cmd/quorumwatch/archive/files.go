@@ -184,9 +184,10 @@ func (r *run) prune(report *checker.Report) {
 		excess = len(r.entries) - maxInMemory
 	}
 
+	_, past := report.Record()
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
 		reported := func(i checker.Incident) bool { return same(&e.Incident, &i) }
-		surplus := excess > 0 && e.Final && !slices.ContainsFunc(report.Past, reported)
+		surplus := excess > 0 && e.Final && !slices.ContainsFunc(past, reported)
 		if !surplus && !e.absorbed {
 			return false
 		}

@@ -119,7 +119,7 @@ func (h *handler) monthPage(v snapshot, _ *http.Request, root string) (page.Past
 
 // drawMonth draws a month. Only its page has the charts of the lines.
 func (h *handler) drawMonth(v snapshot, m *month.Month, root string) (page.PastPage, error) {
-	lines, err := month.Lines(v.monthInput(), m.Days[0].Begin)
+	lines, err := month.MakeLines(v.monthInput(), m.Days[0].Begin)
 	if err != nil {
 		return page.PastPage{}, err
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -59,7 +60,11 @@ type kept struct {
 	entries  []entry
 	journal  month.Journal
 	silences []evidence.Silence
+	losses   []incident.MeasuredLoss
 }
+
+// Losses returns the times and counts of the present faults that lose packets.
+func (k *Keeper) Losses() []incident.MeasuredLoss { return k.kept.Load().losses }
 
 // New returns a Keeper. Run starts it.
 func New(c Config) *Keeper {
@@ -146,6 +151,7 @@ func (r *run) merge(report *checker.Report) {
 // follow adds the newest packets to the incidents that are not final.
 func (r *run) follow(ctx context.Context, report *checker.Report) {
 	source := evidence.Source{Report: report, Silences: r.silences}
+	r.losses = nil
 
 	for i := range r.entries {
 		e := &r.entries[i]
@@ -164,6 +170,10 @@ func (r *run) follow(ctx context.Context, report *checker.Report) {
 			r.Log.Warn().Err(err).Msg("the earlier packets of an incident are lost")
 		}
 		e.update(source, pairs)
+
+		if m, found := source.MeasureLoss(&e.Incident, e.Pairs); found {
+			r.losses = append(r.losses, m)
+		}
 	}
 }
 

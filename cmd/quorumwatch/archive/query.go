@@ -128,7 +128,8 @@ func (all Incidents) Select(key string, since time.Time) Incidents {
 
 // incidents returns all incidents.
 func (v snapshot) incidents() Incidents {
-	all := Incidents{Open: v.report.Incidents}
+	var all Incidents
+	all.Open, _ = v.report.Record()
 	for n := range v.entries {
 		if i := &v.entries[n].Incident; !i.Ended.IsZero() {
 			all.Past = append(all.Past, *i)
@@ -182,6 +183,7 @@ func (v snapshot) fillIncident(s *evidence.Report, q url.Values, choice evidence
 		return err
 	}
 
+	s.LimitToFault()
 	if !s.Show(choice) {
 		return refuse(http.StatusNotFound, "leave out the peer and the link, or ask for a period instead of the incident",
 			"incident %s has no record of that path", s.Incident.Key)

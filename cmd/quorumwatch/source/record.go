@@ -3,10 +3,12 @@ package source
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -25,7 +27,7 @@ type Record struct {
 }
 
 // Measured returns what the agent has measured, and whether its Corosync answers.
-func (rec Record) Measured(l Loader, healthy bool) (in whatif.Measured, status corosync.Status, err error) {
+func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in whatif.Measured, status corosync.Status, err error) {
 	agent, r, t := rec.Agent, rec.Reading.Report, rec.Trace
 	if len(t.Config) == 0 {
 		return in, status, input.WithHint(fmt.Errorf("%s: the agent has no valid corosync.conf", agent), "the agent's log has the reason")
@@ -52,6 +54,7 @@ func (rec Record) Measured(l Loader, healthy bool) (in whatif.Measured, status c
 		StartFrom(&in, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
 	}
 	if bytes.Equal(in.Cluster.Text, t.Config) {
+		rec.addPast(ctx, &in)
 		in.Fault = view.Mitigable(r)
 		if view.Tolerates(r) {
 			in.Tolerated = view.FaultTexts(view.Tolerated(r))
@@ -74,6 +77,17 @@ func (rec Record) Measured(l Loader, healthy bool) (in whatif.Measured, status c
 		}
 	}
 	return in, status, nil
+}
+
+// addPast adds what the agent remembers from before its record.
+func (rec Record) addPast(ctx context.Context, in *whatif.Measured) {
+	var m month.Month
+	if err := rec.Agent.GetJSON(ctx, "/api/v1/month", agentapi.Slow, &m); err != nil {
+		in.Missing = append(in.Missing, "the days before the record were not examined: "+err.Error())
+		return
+	}
+
+	in.PastTrouble = m.LastWeek()
 }
 
 // StartFrom makes the failures of a measurement start from the state that the evidence shows. If it shows none, the answer says

@@ -73,7 +73,7 @@ func (x *screen) matrix(r *checker.Report) {
 func (x *screen) events(r *checker.Report) {
 	x.add("", "What happened, newest first")
 
-	all := slices.Concat(r.Incidents, r.Past)
+	all := slices.Concat(r.Record())
 	slices.SortStableFunc(all, func(a, b checker.Incident) int { return b.Since.Compare(a.Since) })
 	if len(all) == 0 {
 		x.add("", "  nothing")

@@ -1,0 +1,81 @@
+package month
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/view/chart"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// Answer says in one sentence which line is the worst, and when.
+func (all Lines) Answer() string {
+	if !slices.ContainsFunc(all, func(l Line) bool { return len(l.Chart.Points) > 0 }) {
+		return "No line has been measured yet."
+	}
+
+	switch worst := &all[0]; {
+	case worst.harm == 0:
+		return "No line lost or delayed packets."
+	case len(all) == 1:
+		return fmt.Sprintf("The only line is %s: it %s.", worst.Name, worst.faults())
+	default:
+		return fmt.Sprintf("The worst line is %s: it %s.", worst.Name, worst.faults())
+	}
+}
+
+// Key returns a chart that has every kind of mark of the lines, for their common legend. There must be a line.
+func (all Lines) Key() chart.Smoke {
+	key := chart.Smoke{TokenLosses: all[0].Chart.TokenLosses, Changes: all[0].Chart.Changes}
+	for k := range all {
+		key.Outages = append(key.Outages, all[k].Chart.Outages...)
+	}
+
+	return key
+}
+
+// Heading names the line and its worst path.
+func (l Line) Heading() string { return fmt.Sprintf("%s (%s)", format.Capital(l.Name), l.Chart.Title) }
+
+// Summary says what the line did, and when.
+func (l Line) Summary() string {
+	switch {
+	case l.harm > 0:
+		return "It " + l.faults() + "."
+	case len(l.Chart.Points) == 0:
+		return "It was not measured."
+	}
+
+	return "It lost no packet, and delayed none."
+}
+
+// faults words the loss, the outages and the delay of a line that has had any of them.
+func (l Line) faults() string {
+	var clauses []string
+	if h := l.LossiestHour; h.Loss > 0 {
+		clauses = append(clauses, fmt.Sprintf("lost up to %s of its packets, %s", format.Loss(h.Loss), hourText(h.Begin)))
+	}
+
+	if outages := l.Chart.Outages; len(outages) > 0 {
+		longest := slices.MaxFunc(outages, func(a, b chart.Outage) int { return cmp.Compare(a.Length, b.Length) })
+		text := fmt.Sprintf("carried nothing for %s on %s", format.Round(longest.Length), longest.At.Format("2 January at 15:04"))
+		if len(outages) > 1 {
+			text += fmt.Sprintf(" (the longest of %d outages)", len(outages))
+		}
+		clauses = append(clauses, text)
+	}
+
+	if h := l.SlowestHour; h.Trip > 0 {
+		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(h.Trip), hourText(h.Begin)))
+	}
+
+	return strings.Join(clauses, ", and ")
+}
+
+// hourText names the hour that begins at an instant.
+func hourText(begin time.Time) string {
+	return begin.Format("on 2 January between 15:04 and ") + begin.Add(time.Hour).Format("15:04")
+}

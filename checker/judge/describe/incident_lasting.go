@@ -1,0 +1,54 @@
+package describe
+
+import (
+	"cmp"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// describeLasting words the faults that have outlasted their incidents, with the figures of their whole time. It changes after
+// in place, unless that is the list of the last Step.
+func describeLasting(before, after []checker.Incident) {
+	if facts.SliceIdentity(before) == facts.SliceIdentity(after) {
+		return
+	}
+
+	for k := range after {
+		i := &after[k]
+		a := account{Fault: wholeFault(i, i.Fault.Where), reason: i.Reason}
+
+		switch {
+		case !i.Period.Lasts:
+			a.Fault.Text = a.Fault.Past
+		case i.Tolerated:
+			a.Fault.Text = format.Textf("%s, which Corosync tolerates", a.Fault.Text)
+		}
+		if i.TokenLosses > 0 {
+			a.add(incident.EffectTokenLost, format.Textf("Corosync lost the token %s", rules.TimesText(i.TokenLosses)))
+		}
+		describe(i, a)
+	}
+}
+
+// wholeFault describes a slow fault by all that it has done, and not by its present state.
+func wholeFault(i *checker.Incident, where incident.Target) incident.Fault {
+	line := &incident.PersistentFault{Loss: i.Period.Loss}
+	if i.Line != nil {
+		line.Interruptions, line.Loss = i.Line.Interruptions, cmp.Or(line.Loss, i.Line.Loss)
+	}
+	if line.Loss.Lost == 0 && line.Interruptions.Count == 0 {
+		return i.Fault
+	}
+
+	name := checker.PathsText(where)
+
+	return incident.Fault{
+		Where: where,
+		Text:  format.Textf("%s %s", name, lineHabit{line: line}),
+		Past:  format.Textf("%s %s", name, lineHabit{line: line, past: true}),
+	}
+}
