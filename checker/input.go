@@ -34,21 +34,21 @@ type Input struct {
 	Host          HostPauses
 	Counters      []counters.Counter // of this host that rose in the last 10 s (counters.Rises)
 	Probing       Probing
-	Margin        *Margin                 // from the virtual token, a moment old; nil: no simulation runs
-	Forecast      *Forecast               // the newest; nil: none yet
-	Expected      map[string]*Forecast    // by key of an incident: the forecast if it stays as it is
-	Writes        *writes.Answer          // whether HA bears each link alone; nil: not known
-	LossAnalysis  *incident.LossAnalysis  // of the lines in the record; nil: none yet
-	Losses        []incident.MeasuredLoss // times and counts of the faults that lose packets
-	Proxmox       proxmox.Snapshot        // state of Proxmox VE; the zero value: unknown
-	FenceLog      proxmox.FenceLog        // events in this node's log about its fencing
-	Lint          []Finding               // weak points of file, daemon and this node's interfaces
-	Ports         []whatif.Port           // of this node, that several links use
-	Cabling       *Cabling                // of this node; nil: unknown
-	Disk          Disk                    // of this node, according to its file system
-	Silence       *Silence                // requested by an operator; nil: none
-	Acknowledged  mesh.Acks               // faults that an operator has accepted
-	UsuallyOff    []string                // names or ids of nodes whose absence is no fault
+	Margin        *Margin                // from the virtual token, a moment old; nil: no simulation runs
+	Forecast      *Forecast              // the newest; nil: none yet
+	Expected      map[string]*Forecast   // by key of an incident: the forecast if it stays as it is
+	Writes        *writes.Answer         // whether HA bears each link alone; nil: not known
+	LossAnalysis  *incident.LossAnalysis // of the lines in the record; nil: none yet
+	Measured      []incident.Measurement // times and counts of loss and queues, from the record
+	Proxmox       proxmox.Snapshot       // state of Proxmox VE; the zero value: unknown
+	FenceLog      proxmox.FenceLog       // events in this node's log about its fencing
+	Lint          []Finding              // weak points of file, daemon and this node's interfaces
+	Ports         []whatif.Port          // of this node, that several links use
+	Cabling       *Cabling               // of this node; nil: unknown
+	Disk          Disk                   // of this node, according to its file system
+	Silence       *Silence               // requested by an operator; nil: none
+	Acknowledged  mesh.Acks              // faults that an operator has accepted
+	UsuallyOff    []string               // names or ids of nodes whose absence is no fault
 	Undelivered   Undelivered
 	Firewall      Firewall // the zero value: no rules are known
 	Self          Self

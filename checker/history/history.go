@@ -46,8 +46,7 @@ func (h *History) Add(s Series, p Point) {
 	h.waiting[key] = p.append(h.waiting[key], begin)
 }
 
-// Preview replaces the newest points, which may still change. They are read like the others, so that a chart reaches the
-// present, but they are never written.
+// Preview replaces the newest points, which may still change. They are never written, and only PointsUntilNow reads them.
 func (h *History) Preview(points map[Series][]Point) { h.unsettled.Store(&points) }
 
 // Write writes the points that were added, and deletes old ones. The first call opens the file. If it has to replace an
@@ -110,6 +109,20 @@ func (h *History) Close() error {
 // Points returns the points of a series between two instants, oldest first. Each covers the given length, at least a Step.
 // Where nothing was measured, there is no point. Points fails if a Write keeps it waiting for two seconds.
 func (h *History) Points(s Series, from, to time.Time, step time.Duration) ([]Point, error) {
+	return h.points(s, from, to, step, nil)
+}
+
+// PointsUntilNow is Points with those that are not final yet, so that a chart agrees with the figures beside it.
+func (h *History) PointsUntilNow(s Series, from, to time.Time, step time.Duration) ([]Point, error) {
+	var newest []Point
+	if unsettled := h.unsettled.Load(); unsettled != nil {
+		newest = (*unsettled)[s]
+	}
+
+	return h.points(s, from, to, step, newest)
+}
+
+func (h *History) points(s Series, from, to time.Time, step time.Duration, newest []Point) ([]Point, error) {
 	step = max(step.Truncate(Step), Step)
 	from = from.Truncate(step)
 	total := &sum{from: from, to: to, step: step}
@@ -135,10 +148,8 @@ func (h *History) Points(s Series, from, to time.Time, step time.Duration) ([]Po
 		}
 	}
 
-	if unsettled := h.unsettled.Load(); unsettled != nil {
-		for _, p := range (*unsettled)[s] {
-			err = errors.Join(err, total.add(p.append(nil, p.At), p.At))
-		}
+	for _, p := range newest {
+		err = errors.Join(err, total.add(p.append(nil, p.At), p.At))
 	}
 
 	for i := range total.points {

@@ -14,7 +14,7 @@ type Evidence struct {
 	Peers    []PeerIncident
 
 	LossAnalysis *LossAnalysis // nil: none has been made yet
-	Losses       []MeasuredLoss
+	Measured     []Measurement
 	Raised       []RaisedPath
 	Countdowns   []Countdown
 	LinkNumbers  []int // ascending; nil: the links are numbered from 0 without a gap

@@ -31,12 +31,12 @@ type Period struct {
 	Opened time.Time `json:"opened,omitzero"`
 }
 
-// MeasuredLoss is what the record of the paths shows about the loss of one fault.
-type MeasuredLoss struct {
+// Measurement is what the record of the paths shows about one loss or queue.
+type Measurement struct {
 	Key    string
 	Period Period // Its Opened names the fault.
 
-	// Stopped says that more packets have arrived since Period.To than chance explains.
+	// Stopped says that a loss has spared more packets since Period.To than chance explains.
 	Stopped bool
 }
 
@@ -74,11 +74,38 @@ func evidentFor(i *Incident) time.Duration {
 // prolong moves the last sign of the fault to a symptom, unless that is only an effect, or the record has exact times for it.
 func (i *Incident) prolong(now time.Time, x Symptom) {
 	switch {
-	case x.Cause == Stall: // Its symptoms outlast it by badFor.
-		i.seenAt(instants.Later(now.Add(-badFor), i.Since.Add(x.Gap)))
-	case x.Cause == Loss && i.Period.Loss.Lost > 0:
-	case x.Cause == i.Cause, x.Cause == Cut, i.Cause == Unknown && x.Cause != Knet:
+	case x.Cause == Stall:
+		i.prolongStall(now, x.Gap)
+	case x.Cause == Cut, x.Cause == Loss && i.Period.Loss.Lost > 0:
+	case x.Cause == i.Cause, i.Cause == Unknown && x.Cause != Knet:
 		i.seenAt(now)
+	}
+}
+
+// prolongStall notes a stall when it first shows, or grows. Its symptoms outlast it by some seconds.
+func (i *Incident) prolongStall(now time.Time, length time.Duration) {
+	if now.Sub(i.stalled) < breakFor && length <= i.stallLength {
+		return
+	}
+
+	i.stallLength = length
+	i.seenAt(now)
+	if from, _ := Span(i); from.After(now.Add(-length)) {
+		i.Period.From = now.Add(-length)
+	}
+}
+
+// prolongCut moves the last sign of the fault to the end of a path's gap, which a peer tells a little later. Any busy host or lossy
+// line has short gaps, so these count only if the fault has had no others.
+func (i *Incident) prolongCut(now time.Time, x Symptom, b *badPath) {
+	least := breakFor
+	if i.Cause == Cut {
+		least = min(least, i.WorstGap.Duration()/2)
+	}
+
+	if x.Cause == Cut && x.Gap >= least {
+		end := instants.Later(b.onset.Add(x.Gap), now.Add(-timeError))
+		i.seenAt(instants.Earlier(end, now))
 	}
 }
 
@@ -110,15 +137,27 @@ func (s *State) followPeriod(e *Evidence, i *Incident) {
 		}
 	}
 
-	if m := e.lossOf(i); m != nil {
-		from := m.Period.From
-		if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.Period.From.IsZero() {
-			from = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
-		}
-
-		i.Period.From, i.Period.Loss, i.Period.LossBefore = from, m.Period.Loss, m.Period.LossBefore
-		i.seenAt(m.Period.To)
+	if m := e.measurementOf(i); m != nil {
+		i.adopt(m.Period)
 	}
+}
+
+// QueueFades is how long the symptoms of a queue may outlast it.
+const QueueFades = 15 * time.Second
+
+// adopt takes the times and counts that the record has.
+func (i *Incident) adopt(measured Period) {
+	// Since may be the beginning of a whole record, from which the loss analysis has counted.
+	from := measured.From
+	if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.Period.From.IsZero() {
+		from = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
+	}
+	i.Period.From, i.Period.Loss, i.Period.LossBefore = from, measured.Loss, measured.LossBefore
+
+	if HasQueue(i) && i.Period.To.Sub(measured.To) < QueueFades {
+		i.Period.To = measured.To
+	}
+	i.seenAt(measured.To)
 }
 
 // EndOfPrevious returns the last sign of the faults that the place of an incident had before. It is zero if there were none.
@@ -138,10 +177,10 @@ func EndOfPrevious(i *Incident, others ...[]Incident) (end time.Time) {
 // firstOpened returns when the first incident of the fault opened. Together with the key it names the fault.
 func (i *Incident) firstOpened() time.Time { return cmp.Or(i.Period.Opened, i.Opened) }
 
-// lossOf returns what the record shows about the loss of an incident, or nil.
-func (e *Evidence) lossOf(i *Incident) *MeasuredLoss {
-	for k := range e.Losses {
-		if m := &e.Losses[k]; m.Key == i.Key && m.Period.Opened.Round(0).Equal(i.firstOpened().Round(0)) {
+// lossOf returns what the record shows about the fault of an incident, or nil.
+func (e *Evidence) measurementOf(i *Incident) *Measurement {
+	for k := range e.Measured {
+		if m := &e.Measured[k]; m.Key == i.Key && m.Period.Opened.Round(0).Equal(i.firstOpened().Round(0)) {
 			return m
 		}
 	}

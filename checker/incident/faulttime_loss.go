@@ -13,6 +13,11 @@ func HasLoss(i *Incident) bool {
 	return lost && i.Cause.IsLossOrDelay()
 }
 
+// HasQueue reports whether the fault is a queue in which all packets wait. The record of the paths then has its times.
+func HasQueue(i *Incident) bool {
+	return i.Cause == Delay && i.Queue.Longest > 0 && !i.Queue.OnlyJitters()
+}
+
 // GoesOnAs reports whether a persistent fault is that of an incident, and more than its paths lost before. It may be nil.
 func (p Period) GoesOnAs(line *PersistentFault) bool {
 	const clearly = 3

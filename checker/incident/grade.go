@@ -20,6 +20,7 @@ func (s *State) grade(e *Evidence) {
 		case i.Severity != OK:
 			open = append(open, i)
 		case i.shown():
+			i.restorePreviousWords()
 			s.keepLasting(e, &i)
 			s.Past = i.end(e.Now, s.Past)
 		}
@@ -57,7 +58,7 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.judgeCause(e.Now)
 	i.followAlarm(e)
 	i.followLevel(e.Now)
-	s.continueLasting(i)
+	s.continueLasting(e.Now, i)
 	s.followPeriod(e, i)
 	i.fillCounts()
 	i.classify()
@@ -95,6 +96,7 @@ func (i *Incident) judgeCause(now time.Time) {
 // end returns the past incidents with this one as the newest.
 func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	i.Ended = now
+	_, i.Period.To = Span(i)
 	i.Line = cmp.Or(i.Line, i.pastLine)
 	i.Advice, i.Instruction = format.Text{}, Instruction{}
 	return append([]Incident{*i}, past[:min(len(past), maxPast-1)]...)

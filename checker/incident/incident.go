@@ -158,6 +158,8 @@ type Incident struct {
 	unusualAt   time.Time    // when it was last given Unusual
 	pastUnusual *policy.Rise // the last one, once its paths are as usual again
 
+	stallLength time.Duration // of its newest stall
+
 	resting bool          // see rest.go
 	before  *judgement    // from before it last came back
 	gap     time.Duration // WorstGap since the fault last began

@@ -15,14 +15,14 @@ import (
 // A State keeps maxLasting of these faults. It forgets the repaired ones first.
 const maxLasting = 10
 
-// keepLasting notes what becomes of the fault of an incident that ends.
-func (s *State) keepLasting(e *Evidence, i *Incident) {
+// keepLasting notes what becomes of the fault of an incident that ends. It reports whether that is one of the lasting faults.
+func (s *State) keepLasting(e *Evidence, i *Incident) bool {
 	k := indexOfFault(s.Lasting, i)
 	line := e.lineOf(i)
 	goesOn := line != nil && i.Cause.IsLossOrDelay() && i.Removed.IsZero() && !i.LineWasRise()
 
 	if k < 0 && (!goesOn || s.lastingAt(i.Key) != nil) {
-		return
+		return false
 	}
 	i.Period.Lasts, i.Period.Opened = goesOn, i.firstOpened()
 
@@ -40,6 +40,8 @@ func (s *State) keepLasting(e *Evidence, i *Incident) {
 	fault.Line = cmp.Or(line, fault.Line)
 
 	s.Lasting = withoutOldest(append(fault.end(e.Now, nil), others...))
+
+	return true
 }
 
 // withoutOldest drops one fault from a list that is too long.
@@ -57,14 +59,15 @@ func withoutOldest(faults []Incident) []Incident {
 	return faults[:maxLasting]
 }
 
-// continueLasting makes a new incident a part of the fault that lasts at its place. A queue or an alarm is a fault of its own.
-func (s *State) continueLasting(i *Incident) {
-	fault := s.lastingAt(i.Key)
-	if fault == nil || fault.Line == nil || i.sameFault(fault) {
-		return
-	}
-
-	if i.Cause == fault.Cause && len(i.Alarm.Starts) == 0 && i.fits(fault.Line) {
+// continueLasting makes a new incident a part of the fault that lasts at its place. A cut, a queue or an alarm is a fault of its own.
+func (s *State) continueLasting(now time.Time, i *Incident) {
+	switch fault := s.lastingAt(i.Key); {
+	case fault == nil || fault.Line == nil:
+	case i.sameFault(fault):
+		if i.Cause == Cut && i.Silent { // In its first seconds it has looked like the line.
+			i.Period = Period{From: instants.Later(i.Since, i.renewed), To: i.Period.To, Opened: now}
+		}
+	case i.Cause == fault.Cause && len(i.Alarm.Starts) == 0 && i.fits(fault.Line):
 		i.Period = fault.Period
 		i.Period.From, _ = Span(fault)
 		i.Period.Lasts = false
@@ -110,7 +113,7 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 func (s *State) hasStopped(e *Evidence, fault *Incident) bool {
 	const missedGaps = 5
 
-	if m := e.lossOf(fault); e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && (m == nil || !m.Stopped) {
+	if m := e.measurementOf(fault); e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && (m == nil || !m.Stopped) {
 		return false
 	}
 	if fault.Line == nil || fault.Line.Interruptions.Count == 0 {

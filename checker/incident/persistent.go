@@ -197,9 +197,12 @@ func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 
 	cut := s.begin(e, old.Named, Cut, since)
 	cut.inherit(old)
-	if old.shown() {
-		s.keepLasting(e, &old)
-		cut.Period.Opened = e.Now
+	switch {
+	case !old.shown():
+	case s.keepLasting(e, &old):
+		cut.Period = Period{From: since, Opened: e.Now}
+	default:
+		cut.Period = old.Period
 	}
 	cut.setPlace(old.Place, old.seenPaths())
 	cut.Timeline, cut.Returned, cut.Split, cut.Helped = old.Timeline, old.Returned, old.Split, old.Helped

@@ -36,6 +36,10 @@ type judgement struct {
 	reason   string
 	returned time.Time
 	queue    Queue
+
+	title   format.Text
+	fault   Fault
+	effects []Effect
 }
 
 // restorePreviousCause restores the diagnosis from before the incident was reactivated, if the earlier fault raised an Alarm
@@ -49,6 +53,15 @@ func (i *Incident) restorePreviousCause() {
 	i.setPlace(was.place, was.paths)
 	i.Cause, i.Evidence, i.Reason, i.Returned = was.cause, maps.Clone(was.evidence), was.reason, was.returned
 	i.Queue, i.before = was.queue, nil
+}
+
+// restorePreviousWords is restorePreviousCause for an incident that ends, and so is not described again.
+func (i *Incident) restorePreviousWords() {
+	was := i.before
+	if i.restorePreviousCause(); was != nil && i.before == nil {
+		i.Title, i.Fault, i.Effects = was.title, was.fault, was.effects
+		i.classify()
+	}
 }
 
 // Resting reports whether the fault of an open incident has ended, and all its evidence has faded.
@@ -75,7 +88,7 @@ func (i *Incident) ignores(f fault) bool {
 
 // wake reactivates an incident for a new fault. It keeps the costs so far, saves the diagnosis, and clears the evidence.
 func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time) {
-	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue}
+	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue, i.Title, i.Fault, i.Effects}
 	i.Returned = instants.Later(since, i.Warned)
 	i.renewed = i.Returned
 	i.evident(now)

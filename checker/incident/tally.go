@@ -23,6 +23,7 @@ func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 
 	for _, x := range b.seen {
 		i.count(e, passed, x)
+		i.prolongCut(e.Now, x, b)
 		i.weighQueue(e.Now, x, b)
 	}
 

@@ -74,6 +74,24 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+// TestPastTrouble: ten clean seconds are no good answer for a network that has cost tokens lately.
+func TestPastTrouble(t *testing.T) {
+	tier.Long(t)
+
+	in := measuredWorld{here: 3, links: 2, totem: coefficient, ha: "armed"}.input(t, 1)
+	for trouble, want := range map[string]Answer{"": Good, "Corosync lost the token last night": Change} {
+		in.PastTrouble = trouble
+
+		r, err := Check(in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Answer != want || !strings.Contains(r.Text, trouble) || strings.Contains(strings.Join(r.Next, " "), "disarm") {
+			t.Errorf("%s: %s; next %q. Want %s", r.Answer, r.Text, r.Next, want)
+		}
+	}
+}
+
 // TestSameVerdict checks that equal measurements give equal reports.
 func TestSameVerdict(t *testing.T) {
 	tier.Long(t)

@@ -10,31 +10,25 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// Loss takes seconds or minutes to show, and as long to be missed. This file finds its first and its last packet in the record.
+// This file finds the first and the last packet of a loss, and counts it.
 
 const (
-	// Packets that are lost at less than a sixth of the fault's rate are strays, and no part of it.
-	strayBelow = 1.0 / 6
-
 	// So many lost packets close together are no strays, however long the pause before them was.
 	leastCluster = 4
 
 	// Loss has stopped when it should have taken missedPackets more, or has stayed away for stoppedAfter.
 	missedPackets = 20
 	stoppedAfter  = 30 * time.Minute
-
-	// The beginning of a fault is sought for this long after its incident has opened.
-	soughtFor = 10 * time.Minute
 )
 
-// MeasureLoss returns the times and the count of a fault that goes on, given its pairs. It returns false if that loses no packets.
-func (s Source) MeasureLoss(i *checker.Incident, pairs []Pair) (incident.MeasuredLoss, bool) {
+// measureLoss returns the times and the count of a loss. It returns false if the record has no lost packet of it.
+func (s Source) measureLoss(i *checker.Incident, pairs []Pair) (incident.Measurement, bool) {
 	ways := losingWays(pairs)
-	if len(ways) == 0 || !i.Ended.IsZero() || !incident.HasLoss(i) {
-		return incident.MeasuredLoss{}, false
+	if len(ways) == 0 {
+		return incident.Measurement{}, false
 	}
 
-	m := incident.MeasuredLoss{Key: i.Key, Period: i.Period}
+	m := incident.Measurement{Key: i.Key, Period: i.Period}
 	m.Period.Opened = i.Opened
 
 	end := s.slotOf(s.Report.At.Add(-Settled))
@@ -59,9 +53,7 @@ func (s Source) MeasureLoss(i *checker.Incident, pairs []Pair) (incident.Measure
 		last = later[k] + 1
 		m.Period.To = s.timeOf(last)
 	}
-	if s.Report.At.Sub(i.Opened) < soughtFor {
-		s.seekBeginning(&m.Period, ways, strays, incident.EndOfPrevious(i, s.Report.Past, s.Report.Lasting))
-	}
+	s.seekBeginning(&m.Period, ways, strays, s.earliestSlot(i))
 
 	m.Period.Loss = countLoss(ways, m.Period.From, m.Period.To)
 
@@ -71,13 +63,8 @@ func (s Source) MeasureLoss(i *checker.Incident, pairs []Pair) (incident.Measure
 	return m, m.Period.Loss.Lost > 0
 }
 
-// seekBeginning moves the beginning of a loss back to its first packet after an instant, and counts what was lost before that.
-func (s Source) seekBeginning(p *incident.Period, ways []losingWay, strays float64, notBefore time.Time) {
-	oldest, _ := s.Record.Span()
-	if notBefore.After(s.Begins()) {
-		oldest = s.slotOf(notBefore)
-	}
-
+// seekBeginning moves the beginning of a loss back to its first packet after a slot, and counts what was lost before that.
+func (s Source) seekBeginning(p *incident.Period, ways []losingWay, strays float64, oldest int) {
 	first := s.slotOf(p.From)
 	if first <= oldest {
 		return
@@ -92,26 +79,6 @@ func (s Source) seekBeginning(p *incident.Period, ways []losingWay, strays float
 
 	sent, lost := s.count(ways, oldest, first)
 	p.LossBefore = lost / max(sent, 1)
-}
-
-// reach returns the index of the furthest lost packet that belongs to a fault, or -1. The packets lead away from its edge. Up to
-// that one they outnumber the strays, which are given per slot, or it ends a cluster that outnumbers them by so many.
-func reach(lost []int, edge int, strays float64, cluster int) int {
-	furthest := -1
-
-	var sinceEdge, inCluster float64
-	for k, slot := range lost {
-		explained := strays * float64(max(slot-edge, edge-slot))
-		edge = slot
-
-		sinceEdge += 1 - explained
-		inCluster = 1 + max(inCluster-explained, 0)
-		if sinceEdge > 0 || inCluster >= float64(cluster) {
-			furthest, sinceEdge, inCluster = k, 0, 0
-		}
-	}
-
-	return furthest
 }
 
 // losingWay is a direction of a pair that has the loss.

@@ -29,7 +29,7 @@ type Report struct {
 // LimitToFault makes the figures of the pairs cover the time of the incident's fault, as the list and the messages have it.
 // The pairs reach further, and may have stray losses and the outages of other incidents there.
 func (s *Report) LimitToFault() {
-	if s.Incident.Period.To.IsZero() {
+	if i := s.Incident; i.Period.To.IsZero() && !i.Ended.IsZero() { // Release 0.6 has stored only the times of the alert.
 		return
 	}
 

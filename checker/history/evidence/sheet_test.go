@@ -180,6 +180,30 @@ func TestUnknownIsNoLoss(t *testing.T) {
 	}
 }
 
+// TestOneCutIsOneOutage: a host that stalls as a cut begins moves the edge of one direction. Other outages stay apart.
+func TestOneCutIsOneOutage(t *testing.T) {
+	for name, test := range map[string]struct {
+		onlyOut, both int // slots
+		outages       int
+		stopped       time.Duration
+	}{
+		"scattered loss": {3, 490, 1, 490 * slot},
+		"short stall":    {10, 490, 1, 500 * slot},
+		"long stall":     {80, 420, 1, 500 * slot},
+		"one way first":  {300, 200, 2, 500 * slot},
+	} {
+		c := newScene()
+		c.add(100, trace.Arrived, trace.Arrived)
+		c.add(test.onlyOut, trace.Lost, trace.Arrived)
+		c.add(test.both, trace.Lost, trace.Lost)
+		c.add(100, trace.Arrived, trace.Arrived)
+
+		if f := c.follow(t, 5*time.Second)[0].Figures(); len(f.Stops) != test.outages || f.Stopped() != test.stopped {
+			t.Errorf("%s: %+v, want %d with %v in all", name, f.Stops, test.outages, test.stopped)
+		}
+	}
+}
+
 // FuzzPair: whatever a file has, a pair that passes Check can be summed up and worded.
 func FuzzPair(f *testing.F) {
 	f.Add(`{"slot":0.05,"step":1,"out":{"bins":[[20,3,17,900]],"outages":[{"lost":20,"to":"0001-01-01T00:00:01Z"}]},"route_during":{"hops":[{}]}}`)

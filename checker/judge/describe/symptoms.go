@@ -85,7 +85,7 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 		Peers:        facts.PeerIncidents(f),
 		Countdowns:   facts.Countdowns(f),
 		LossAnalysis: f.LossAnalysis,
-		Losses:       f.In.Losses,
+		Measured:     f.In.Measured,
 		Raised:       f.Raised,
 		FailingLoss:  f.In.FailingLoss,
 		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },

@@ -22,5 +22,5 @@ func (p requestPast) Points(s history.Series, from, to time.Time, step time.Dura
 		return nil, err
 	}
 
-	return p.history.Points(s, from, to, step)
+	return p.history.PointsUntilNow(s, from, to, step)
 }

@@ -154,7 +154,7 @@ func newAgent(c Config, o *outer) *Agent {
 	}
 
 	a.past = newKeeper(c, a.judge.sources, a.judge.outputs, a.history, a.state)
-	a.notifier.told, a.judge.losses = a.past.Told, a.past.Losses
+	a.notifier.told, a.judge.measured = a.past.Told, a.past.Measured
 	a.startWithLiveness("past", keepPast(a.past))
 
 	if c.Control != "" {

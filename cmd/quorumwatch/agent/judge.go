@@ -40,7 +40,7 @@ type sources struct {
 	exposure        *exposure
 	livenessChecker *livenessChecker
 	role            *role
-	losses          func() []incident.MeasuredLoss
+	measured        func() []incident.Measurement
 }
 
 // outputs are the parts that the judge passes its results to. None of them makes it wait.
@@ -213,7 +213,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last, OnlyCorosync: onlyCorosync},
 		Counters:      j.counters.Latest(now),
 		Disk:          j.disk.Latest(now),
-		Losses:        j.losses(),
+		Measured:      j.measured(),
 		Probing:       j.probes.probing(now),
 		Proxmox:       j.pve(),
 		FenceLog:      j.fenceLog.Latest(),

@@ -25,7 +25,7 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 	return archive.New(archive.Config{
 		Report:   out.reports.Latest,
 		Record:   out.traces.Snapshot,
-		Points:   h.Points,
+		Points:   h.PointsUntilNow,
 		Setup:    setup.read,
 		Tasks:    func() []proxmox.Task { return s.pve().Tasks },
 		Standby:  s.role.standby.Load,

@@ -110,7 +110,6 @@ func largestIncident(t *testing.T) *world {
 
 // usualMonth has a nightly backup that delays the token until corosync.conf changes, and some incidents.
 func usualMonth(t *testing.T) *world {
-	const day = 24 * time.Hour
 	mended := tomorrow.Add(16*day - 4*time.Hour)
 	random := rand.New(rand.NewPCG(3, 4))
 
@@ -191,6 +190,7 @@ func TestBrowser(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b.Open(t, url)
 			b.Inspect(t)
+			b.Eval(t, `document.getElementById("with-cost")?.click()`, nil)
 			wantOneSheet(t, b)
 		})
 	}
@@ -226,8 +226,18 @@ func TestBrowser(t *testing.T) {
 
 		b.Click(t, ".proof-rest a")
 		b.Await(t, `location.search.includes("peer=") && document.querySelector(".proof-cost").checkVisibility()`)
+
+		// A print has the costs only if they are asked for.
+		without, _ := b.Print(t)
 		b.Eval(t, `document.getElementById("with-cost").click()`, nil)
-		b.Await(t, `!document.querySelector(".proof-cost").checkVisibility()`)
+		if with, _ := b.Print(t); len(with) < len(without)+300 {
+			t.Errorf("the print has %d bytes with the costs, and %d without", len(with), len(without))
+		}
+	})
+
+	t.Run("lines", func(t *testing.T) {
+		b.Open(t, serve(t, twoBadLines(t))+"month")
+		b.Inspect(t)
 	})
 }
 

@@ -60,11 +60,11 @@ type kept struct {
 	entries  []entry
 	journal  month.Journal
 	silences []evidence.Silence
-	losses   []incident.MeasuredLoss
+	measured []incident.Measurement
 }
 
-// Losses returns the times and counts of the present faults that lose packets.
-func (k *Keeper) Losses() []incident.MeasuredLoss { return k.kept.Load().losses }
+// Measured returns the times and counts of the present losses and queues.
+func (k *Keeper) Measured() []incident.Measurement { return k.kept.Load().measured }
 
 // New returns a Keeper. Run starts it.
 func New(c Config) *Keeper {
@@ -148,20 +148,29 @@ func (r *run) merge(report *checker.Report) {
 	r.entries = merge(r.entries, report)
 }
 
-// follow adds the newest packets to the incidents that are not final.
+// follow adds the newest packets to the incidents that are not final, and measures the present faults.
 func (r *run) follow(ctx context.Context, report *checker.Report) {
 	source := evidence.Source{Report: report, Silences: r.silences}
-	r.losses = nil
+	hasRecord := func() bool {
+		if source.Record == nil {
+			source.Record = r.Record(ctx)
+		}
+		return source.Record != nil
+	}
+
+	r.measured = nil
+	measure := func(i *checker.Incident, pairs []evidence.Pair) {
+		if m, found := source.Measure(i, pairs); found {
+			r.measured = append(r.measured, m)
+		}
+	}
 
 	for i := range r.entries {
 		e := &r.entries[i]
 		if e.Final || e.absorbed {
 			continue
 		}
-		if source.Record == nil {
-			source.Record = r.Record(ctx)
-		}
-		if source.Record == nil {
+		if !hasRecord() {
 			return
 		}
 
@@ -170,9 +179,13 @@ func (r *run) follow(ctx context.Context, report *checker.Report) {
 			r.Log.Warn().Err(err).Msg("the earlier packets of an incident are lost")
 		}
 		e.update(source, pairs)
+		measure(&e.Incident, e.Pairs)
+	}
 
-		if m, found := source.MeasureLoss(&e.Incident, e.Pairs); found {
-			r.losses = append(r.losses, m)
+	for k := range report.Noted {
+		if i := &report.Noted[k]; i.Period.Opened.IsZero() && evidence.MayBeTold(report.At, i) && hasRecord() {
+			fault := incident.Recorded(*i)
+			measure(&fault, source.Follow(&fault, nil))
 		}
 	}
 }

@@ -155,12 +155,13 @@ func (w *world) history(s history.Series, from, to time.Time, step time.Duration
 			continue
 		}
 		if n := len(all); n == 0 || !all[n-1].At.Equal(at.Truncate(step)) {
-			all = append(all, history.Point{At: at.Truncate(step), Token: p.Token, Median: p.Median})
+			all = append(all, history.Point{At: at.Truncate(step), Token: p.Token, Least: p.Least, Median: p.Median})
 		}
 
 		sum := &all[len(all)-1]
 		sum.Length += checker.Seconds(each)
 		sum.WorstGap = max(sum.WorstGap, p.WorstGap)
+		sum.P99 = max(sum.P99, p.P99)
 		sum.TokenLosses += p.TokenLosses
 		sum.Sent += p.Sent
 		sum.Lost += p.Lost

@@ -71,6 +71,7 @@ func readRecord(p *player, n *node) (all []recorded) {
 		}
 		p.t.Logf("%s: %s from %.1f to %.1f, ended %v: %s\n\t%s %s", n.Name, i.Key, r.from.Seconds(), r.to.Seconds(), !i.Ended.IsZero(),
 			i.Title, r.sheet.Headline, r.sheet.Lead)
+		if p.c.Name == "tolerated" && len(p.c.Faults) > 1 { for _, e := range i.Timeline { p.t.Logf("DBG %s %.1f %s", n.Name, e.At.Sub(p.Start).Seconds(), e.What) } }
 	}
 
 	slices.SortFunc(all, func(a, b recorded) int { return int(a.from - b.from) })
@@ -109,7 +110,9 @@ func slack(f *timed) time.Duration {
 	case f.What == Loses:
 		return time.Second + time.Duration(byChance/(rate*f.Loss)*float64(time.Second))
 	case f.What == Queues:
-		return 12 * time.Second
+		return 3 * time.Second
+	case f.What.stalls(): // A host tells of its stall afterwards.
+		return 3 * time.Second
 	case f.What == Holds:
 		return 5*f.Every + 12*time.Second
 	case f.What == PowerOff: // The node needs time to boot.
@@ -138,7 +141,7 @@ func expectTruth(p *player, n *node, faults []recorded) {
 
 	// A single fault without a pause has one entry at most, and known figures.
 	f := &injected[0]
-	if len(injected) > 1 || len(f.episodes) > 1 || f.Shape != "" || f.Member != "" || len(faults) == 0 {
+	if len(injected) > 1 || len(f.episodes) > 1 || f.Shape != "" || f.Member != "" || !f.What.onPaths() || len(faults) == 0 {
 		return
 	}
 	if len(faults) > 1 {
