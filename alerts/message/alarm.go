@@ -2,6 +2,7 @@ package message
 
 import (
 	"cmp"
+
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"

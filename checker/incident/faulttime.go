@@ -177,7 +177,7 @@ func EndOfPrevious(i *Incident, others ...[]Incident) (end time.Time) {
 // firstOpened returns when the first incident of the fault opened. Together with the key it names the fault.
 func (i *Incident) firstOpened() time.Time { return cmp.Or(i.Period.Opened, i.Opened) }
 
-// lossOf returns what the record shows about the fault of an incident, or nil.
+// measurementOf returns what the record shows about the fault of an incident, or nil.
 func (e *Evidence) measurementOf(i *Incident) *Measurement {
 	for k := range e.Measured {
 		if m := &e.Measured[k]; m.Key == i.Key && m.Period.Opened.Round(0).Equal(i.firstOpened().Round(0)) {

@@ -66,4 +66,3 @@ func reach(bad []int, edge int, strays float64, cluster int) int {
 
 	return furthest
 }
-

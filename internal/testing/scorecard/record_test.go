@@ -71,7 +71,6 @@ func readRecord(p *player, n *node) (all []recorded) {
 		}
 		p.t.Logf("%s: %s from %.1f to %.1f, ended %v: %s\n\t%s %s", n.Name, i.Key, r.from.Seconds(), r.to.Seconds(), !i.Ended.IsZero(),
 			i.Title, r.sheet.Headline, r.sheet.Lead)
-		if p.c.Name == "tolerated" && len(p.c.Faults) > 1 { for _, e := range i.Timeline { p.t.Logf("DBG %s %.1f %s", n.Name, e.At.Sub(p.Start).Seconds(), e.What) } }
 	}
 
 	slices.SortFunc(all, func(a, b recorded) int { return int(a.from - b.from) })
