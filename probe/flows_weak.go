@@ -67,6 +67,14 @@ func (w *weakFlows) answeredLate(seq uint32) {
 	w.misses = slices.DeleteFunc(w.misses, func(m flowMiss) bool { return m.seq == seq })
 }
 
+// lastMiss returns the time of the newest miss. It is zero if there is none.
+func (w *weakFlows) lastMiss() time.Time {
+	if n := len(w.misses); n > 0 {
+		return w.misses[n-1].at
+	}
+	return time.Time{}
+}
+
 // judge updates found. ownFlow is the flow of the path's own probes, and own counts these.
 func (w *weakFlows) judge(now time.Time, ownFlow int, own probeCount) {
 	w.misses = slices.DeleteFunc(w.misses, func(m flowMiss) bool { return now.Sub(m.at) > missesFor })

@@ -174,7 +174,7 @@ func (q *path) observe(now time.Time) Observation {
 	defer q.mu.Unlock()
 	o := Observation{
 		Path: q.target.Path, Since: q.start, Summary: q.summary(now), Err: q.sendErr, FullErr: q.fullErr,
-		MTU: q.mtu, Hop: q.hop, Largest: q.sizes.result, Flows: q.flowLoss(now), TTL: q.ttl,
+		MTU: q.mtu, Hop: q.hop, Largest: q.sizes.result, Flows: q.flowLoss(now), FlowMissed: q.weak.lastMiss(), TTL: q.ttl,
 	}
 	if q.large != nil {
 		o.Full = q.large.Summary(now)

@@ -47,6 +47,8 @@ type Observation struct {
 
 	Flows stats.FlowLoss // compares the source ports, if there are several (Config.Flows)
 	TTL   uint8          // of the newest reply; 0: unknown
+
+	FlowMissed time.Time // when the newest probe was lost that Flows counts; zero: none
 }
 
 // Bulletin is a peer's summary of its own paths, received in one of its probes. Package mesh encodes the data.

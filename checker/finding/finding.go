@@ -40,6 +40,7 @@ type Finding struct {
 	Gap    time.Duration  `json:"-"`
 	Loss   float64        `json:"-"`
 	Reason string         `json:"-"`
+	Last   time.Time      `json:"-"`
 }
 
 // LinkSubject returns the Subject of a finding about a link, such as "link0".

@@ -109,6 +109,7 @@ type Symptom struct {
 	Gap      time.Duration // how long nothing has passed, or the host has stalled
 	Loss     float64       // share of the round trips that are lost
 	Reason   string        // what explains it; "": unknown
+	Last     time.Time     // the newest lost packet, if the symptom outlasts that by minutes; zero: unknown
 }
 
 // settles returns how long it takes from the first symptom until all nodes have the same evidence. Nodes detect loss and delay at different

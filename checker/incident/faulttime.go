@@ -76,7 +76,10 @@ func (i *Incident) prolong(now time.Time, x Symptom) {
 	switch {
 	case x.Cause == Stall:
 		i.prolongStall(now, x.Gap)
-	case x.Cause == Cut, x.Cause == Loss && i.Period.Loss.Lost > 0:
+	case x.Cause == Flows && !x.Last.IsZero():
+		i.flowsTimed = true
+		i.seenAt(x.Last)
+	case x.Cause == Flows && i.flowsTimed, x.Cause == Cut, x.Cause == Loss && i.Period.Loss.Lost > 0:
 	case x.Cause == i.Cause, i.Cause == Unknown && x.Cause != Knet:
 		i.seenAt(now)
 	}

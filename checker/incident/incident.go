@@ -159,6 +159,7 @@ type Incident struct {
 	pastUnusual *policy.Rise // the last one, once its paths are as usual again
 
 	stallLength time.Duration // of its newest stall
+	flowsTimed  bool          // this node knows when its faulty flows last lost a packet; a peer does not tell that
 
 	resting bool          // see rest.go
 	before  *judgement    // from before it last came back

@@ -10,7 +10,7 @@ import (
 
 // An incident follows its alert. That ends when Corosync tolerates a line, or when a cut takes its place, although the line
 // still loses packets. State.Lasting keeps such a fault until it is repaired, and the next incident there continues it.
-// Only the record reads that list: no level, state or message depends on it.
+// No level or state depends on that list.
 
 // A State keeps maxLasting of these faults. It forgets the repaired ones first.
 const maxLasting = 10
@@ -72,6 +72,13 @@ func (s *State) continueLasting(now time.Time, i *Incident) {
 		i.Period.From, _ = Span(fault)
 		i.Period.Lasts = false
 	}
+}
+
+// continuesLasting reports whether an incident is about the fault that lasts at its place.
+func (s *State) continuesLasting(i *Incident) bool {
+	fault := s.lastingAt(i.Key)
+
+	return fault != nil && i.sameFault(fault)
 }
 
 // followLasting prolongs the lasting faults, and ends those that are repaired. retuned says that Corosync has new timers.

@@ -36,6 +36,7 @@ type judgement struct {
 	reason   string
 	returned time.Time
 	queue    Queue
+	period   Period
 
 	title   format.Text
 	fault   Fault
@@ -52,7 +53,7 @@ func (i *Incident) restorePreviousCause() {
 
 	i.setPlace(was.place, was.paths)
 	i.Cause, i.Evidence, i.Reason, i.Returned = was.cause, maps.Clone(was.evidence), was.reason, was.returned
-	i.Queue, i.before = was.queue, nil
+	i.Queue, i.Period, i.before = was.queue, was.period, nil
 }
 
 // restorePreviousWords is restorePreviousCause for an incident that ends, and so is not described again.
@@ -88,7 +89,7 @@ func (i *Incident) ignores(f fault) bool {
 
 // wake reactivates an incident for a new fault. It keeps the costs so far, saves the diagnosis, and clears the evidence.
 func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time) {
-	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue, i.Title, i.Fault, i.Effects}
+	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue, i.Period, i.Title, i.Fault, i.Effects}
 	i.Returned = instants.Later(since, i.Warned)
 	i.renewed = i.Returned
 	i.evident(now)

@@ -179,9 +179,12 @@ func (out incidentWriter) list(list archive.Incidents, now time.Time) {
 			continue
 		}
 
-		if i.Ended.IsZero() {
+		switch {
+		case i.Period.Lasts:
+			out.incident(i, fmt.Sprintf("not repaired for %s, was %s", format.Time(now.Sub(i.Since)), i.Worst))
+		case i.Ended.IsZero():
 			out.incident(i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))))
-		} else {
+		default:
 			out.incident(i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))))
 		}
 
@@ -220,7 +223,11 @@ func (out incidentWriter) incident(i checker.Incident, state string) {
 	}
 
 	for _, e := range i.Timeline {
-		fmt.Fprintf(w, "    %s  %s\n", e.At.Local().Format("15:04:05.0"), format.Plain(e.What))
+		layout := "15:04:05.0"
+		if e.At.Local().Format(time.DateOnly) != i.Since.Local().Format(time.DateOnly) {
+			layout = time.DateOnly + " " + layout
+		}
+		fmt.Fprintf(w, "    %s  %s\n", e.At.Local().Format(layout), format.Plain(e.What))
 	}
 	fmt.Fprintln(w)
 }

@@ -170,7 +170,7 @@ func symptoms(f *facts.Facts, drafts []checker.Finding) []incident.Symptom {
 		if d.Cause == incident.Unknown {
 			continue
 		}
-		s := incident.Symptom{Cause: d.Cause, Severity: d.Severity, Path: d.Path, Gap: d.Gap, Loss: d.Loss, Reason: d.Reason}
+		s := incident.Symptom{Cause: d.Cause, Severity: d.Severity, Path: d.Path, Gap: d.Gap, Loss: d.Loss, Reason: d.Reason, Last: d.Last}
 		if d.Path.Link != incident.AllLinks || d.Cause.IsLocal() {
 			out = append(out, s)
 			continue

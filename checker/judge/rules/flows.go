@@ -32,6 +32,7 @@ func ruleFlows(f *facts.Facts) []checker.Finding {
 			Title:    format.Textf("%s link %d: %s", peer.Node.Name, path.Obs.Link, DescribeFlows(flows)),
 			Path:     f.Edge(path),
 			Cause:    incident.Flows,
+			Last:     path.Obs.FlowMissed,
 			Evidence: format.Values{"faulty": flows.Faulty, "of": flows.Of, "loss": format.Share(flows.Loss), "knet": path.Knet},
 		}
 

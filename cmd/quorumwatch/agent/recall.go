@@ -99,8 +99,8 @@ func salvage(text []byte) memory {
 		Acknowledged mesh.Acks
 		State        struct {
 			Incidents struct {
-				Open, Past []json.RawMessage
-				At         time.Time
+				Open, Past, Lasting []json.RawMessage
+				At                  time.Time
 			}
 		}
 	}
@@ -120,6 +120,7 @@ func salvage(text []byte) memory {
 	m.State.Incidents.At = parts.State.Incidents.At
 	m.State.Incidents.Open = readable(parts.State.Incidents.Open)
 	m.State.Incidents.Past = readable(parts.State.Incidents.Past)
+	m.State.Incidents.Lasting = readable(parts.State.Incidents.Lasting)
 	return m
 }
 

@@ -133,7 +133,13 @@ func expectTruth(p *player, n *node, faults []recorded) {
 		if !near(r.from, func(e span) time.Duration { return e.from }) {
 			p.t.Errorf("%s: no fault began at %v, as %s did", n.Name, r.from, r.Key)
 		}
-		if !r.Ended.IsZero() && !near(r.to, func(e span) time.Duration { return e.until }) {
+
+		// An entry that is still open may have its last sign amid a fault, but not after it.
+		end := func(e span) time.Duration { return e.until }
+		if r.Ended.IsZero() {
+			end = func(e span) time.Duration { return min(max(r.to, e.from), e.until) }
+		}
+		if !near(r.to, end) {
 			p.t.Errorf("%s: no fault ended at %v, as %s did", n.Name, r.to, r.Key)
 		}
 	}
@@ -240,8 +246,10 @@ func expectLoss(p *player, repaired bool, others int) {
 		faults := readRecord(p, n)
 		expectMessages(p, n, faults)
 		if len(faults) != 1+others {
-			p.t.Fatalf("after %v %s lists %d faults, want %d", p.now(), n.Name, len(faults), 1+others)
+			p.t.Errorf("after %v %s lists %d faults, want %d", p.now(), n.Name, len(faults), 1+others)
+			continue
 		}
+		expectTruth(p, n, faults[1:])
 
 		r, end, late := faults[0], min(f.Until, p.now()), slack(&f)
 		if !repaired {
@@ -337,8 +345,10 @@ func TestRecordOfLossAroundOtherEvents(t *testing.T) {
 
 				until(repair + 4*time.Minute)
 				expectLoss(p, true, test.others)
-				for _, r := range readRecord(p, p.node(1))[1:] {
-					expectFigures(p, p.node(1), r, cut)
+				for _, n := range p.nodes {
+					for _, r := range readRecord(p, n)[1:] {
+						expectFigures(p, n, r, cut)
+					}
 				}
 			})
 		})
