@@ -16,9 +16,12 @@ var pictures = flag.String("pictures", "", "write a picture of each page in the 
 var inspectScript string
 
 // Inspect checks the layout and the console of the open page on each display.
-func (b *Browser) Inspect(t *testing.T) {
+func (b *Browser) Inspect(t *testing.T) { b.InspectAs(t, filepath.Base(t.Name())) }
+
+// InspectAs is Inspect for one of several pages of a test.
+func (b *Browser) InspectAs(t *testing.T, name string) {
 	for _, d := range []Display{{1200, "light"}, {800, "dark"}, {390, "light"}} {
-		b.InspectOn(t, d, filepath.Base(t.Name()))
+		b.InspectOn(t, d, name)
 	}
 }
 
