@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"net/netip"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -131,6 +134,35 @@ func TestCheckAgent(t *testing.T) {
 	if status, out, _ = runCommand(t, "check", "--agent", url); status != 2 || !strings.Contains(out, "BAD  ") || !strings.Contains(out, "one cluster per site") {
 		t.Errorf("status %d\n%s", status, out)
 	}
+}
+
+// TestCheckRemembersLastNight: a clean hour is not good enough after a night with lost tokens.
+func TestCheckRemembersLastNight(t *testing.T) {
+	tier.Long(t)
+
+	agent, err := url.Parse(anAgent(t, 0, func(*checker.Report) {}))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	now := time.Now().UTC()
+	yesterday := month.Day{Begin: now.Truncate(24*time.Hour).AddDate(0, 0, -1)}
+	yesterday.Hours[2].TokenLosses = 3
+
+	mux := http.NewServeMux()
+	mux.Handle("/", httputil.NewSingleHostReverseProxy(agent))
+	mux.HandleFunc("GET /api/v1/month", func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(month.Month{Made: now, Days: []month.Day{yesterday}})
+	})
+	s := httptest.NewServer(mux)
+	defer s.Close()
+
+	status, out, errs := runCommand(t, "check", "--agent", s.URL)
+	want := "lost the token 3 times in the last 7 days, on " + yesterday.Begin.Format("2 January") + " between 02:00 and 03:00"
+	if status != 1 || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
+		t.Errorf("status %d, want 1 and %q:\n%s%s", status, want, out, errs)
+	}
+	t.Log(out)
 }
 
 // TestCheckAgentFullSize: the size of full-size probes includes the headers of their address family. A path without them has no size.

@@ -46,3 +46,25 @@ func TestWriteIncidents(t *testing.T) {
 		t.Errorf("without timelines:\n%s", list)
 	}
 }
+
+// TestWriteLastingFault: a fault that has outlasted its alert says so, and its later events have their dates.
+func TestWriteLastingFault(t *testing.T) {
+	at := time.Date(2026, 3, 1, 2, 10, 0, 0, time.Local)
+	later := at.Add(25 * time.Hour)
+
+	r := &checker.Report{Lasting: []checker.Incident{{
+		Key: "3", Worst: checker.Warning, Since: at, Ended: later, Period: incident.Period{To: later, Lasts: true},
+		Timeline: []incident.Event{{At: at, What: "first sign"}, {At: later, What: "the alert has ended"}},
+	}}}
+
+	var list archive.Incidents
+	list.Open, list.Past = r.Record()
+
+	var b bytes.Buffer
+	incidentWriter{w: &b, timelines: true}.list(list, later)
+	for _, want := range []string{"incident 3  not repaired for 25 h", "was warning", "    02:10:00.0  first", "    2026-03-02 03:10:00.0  the alert"} {
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("%q is missing:\n%s", want, &b)
+		}
+	}
+}

@@ -30,10 +30,7 @@ type Line struct {
 	Name  string // such as "link 0 to site b"
 	Chart chart.Smoke
 
-	Loss float64 // It is a share of the packets, outside of outages.
-
-	// Each is zero if the line has had nothing of the kind.
-	LossiestHour, SlowestHour Hour
+	lossiest, slowest peak // Each is zero if the line has had nothing of the kind.
 
 	line   line
 	series history.Series
@@ -42,11 +39,11 @@ type Line struct {
 	harm time.Duration
 }
 
-// Hour is what a path did in one hour.
-type Hour struct {
-	Begin time.Time
-	Loss  float64
-	Trip  time.Duration // A hundredth of the round trips took longer in its worst five minutes.
+// peak is what a path did in its worst hour, or in a shorter column of its chart.
+type peak struct {
+	begin time.Time
+	loss  float64
+	trip  time.Duration // A hundredth of the round trips took longer.
 }
 
 const (
@@ -85,10 +82,10 @@ func MakeLines(in Input, begin time.Time) (Lines, error) {
 
 	var scale chart.Scale
 	for k := range all {
-		scale = scale.Widen(all[k].Chart)
-		if err := in.findWorstHours(&all[k]); err != nil {
+		if err := in.findPeaks(&all[k]); err != nil {
 			return nil, err
 		}
+		scale = scale.Widen(all[k].Chart)
 	}
 	for k := range all {
 		all[k].Chart.Scale = scale
@@ -113,18 +110,13 @@ func (in Input) readLine(p *checker.Path, frame chart.Smoke) (l Line, err error)
 	}
 	l.Chart.Outages = in.outagesOf(incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), frame.From)
 
-	var sent float64
 	for k, loss := range l.Chart.Losses() {
 		x := &l.Chart.Points[k]
-		sent += float64(x.Sent)
-		l.Loss += loss * float64(x.Sent)
-
 		if isLate(x) {
 			loss += 0.01
 		}
 		l.harm += time.Duration(loss * float64(x.Length))
 	}
-	l.Loss /= max(sent, 1)
 
 	for _, o := range l.Chart.Outages {
 		l.harm += o.Length
@@ -187,60 +179,48 @@ func (in Input) outagesOf(path incident.Path, begin time.Time) (all []chart.Outa
 	return all
 }
 
-// findWorstHours looks for the worst hours of a line in the worst columns of its chart.
-func (in Input) findWorstHours(l *Line) error {
-	var lossiest, slowest *history.Point
-	for k := range l.Chart.Points {
-		p := &l.Chart.Points[k]
-		if p.Lost > 0 && (lossiest == nil || p.Lost > lossiest.Lost) {
-			lossiest = p
+// findPeaks finds when a line lost most, and when it was slowest. A column of several hours gets the figures of its worst hour,
+// so that the chart agrees with the words.
+func (in Input) findPeaks(l *Line) (err error) {
+	c := &l.Chart
+
+	parts := chart.Smoke{Points: c.Points}
+	if c.Step > time.Hour {
+		if parts.Points, err = in.withoutSilences(l.series, c.From, c.To, time.Hour); err != nil {
+			return err
 		}
-		if isLate(p) && (slowest == nil || p.P99 > slowest.P99) {
-			slowest = p
+		showWorstHours(c, parts.Points)
+	}
+
+	var mostLost uint64
+	for k, loss := range parts.Losses() {
+		p := &parts.Points[k]
+		this := peak{p.At.In(in.Report.At.Location()), loss, p.P99.Duration()}
+
+		if p.Lost > mostLost {
+			l.lossiest, mostLost = this, p.Lost
+		}
+		if isLate(p) && this.trip > l.slowest.trip {
+			l.slowest = this
 		}
 	}
 
-	if lossiest != nil {
-		hours, err := in.hoursAround(l, lossiest.At)
-		if err != nil {
-			return err
-		}
-		l.LossiestHour = slices.MaxFunc(hours, func(a, b Hour) int { return cmp.Compare(a.Loss, b.Loss) })
-	}
-
-	if slowest != nil {
-		hours, err := in.hoursAround(l, slowest.At)
-		if err != nil {
-			return err
-		}
-		l.SlowestHour = slices.MaxFunc(hours, func(a, b Hour) int { return cmp.Compare(a.Trip, b.Trip) })
-	}
 	return nil
 }
 
-// hoursAround returns the hours of the node's clock that a column of a line's chart touches. There is at least one.
-func (in Input) hoursAround(l *Line, column time.Time) (hours []Hour, err error) {
-	local := column.In(in.Report.At.Location())
-	begin := local.Add(-time.Duration(local.Minute()) * time.Minute)
+// showWorstHours gives each column the counts of the hour that lost most, and the slowest round trips of any hour.
+func showWorstHours(c *chart.Smoke, hours []history.Point) {
+	for k := range c.Points {
+		p := &c.Points[k]
+		p.Lost = 0
 
-	for ; begin.Before(column.Add(l.Chart.Step)); begin = begin.Add(time.Hour) {
-		var part chart.Smoke
-		if part.Points, err = in.withoutSilences(l.series, begin, begin.Add(time.Hour), fine); err != nil {
-			return nil, err
+		for ; len(hours) > 0 && hours[0].At.Before(p.At.Add(c.Step)); hours = hours[1:] {
+			h := &hours[0]
+			if p.P99 = max(p.P99, h.P99); h.Lost > p.Lost {
+				p.Sent, p.Lost, p.LostForward, p.LostBackward = h.Sent, h.Lost, h.LostForward, h.LostBackward
+			}
 		}
-
-		h, sent := Hour{Begin: begin}, 0.0
-		for k, loss := range part.Losses() {
-			p := &part.Points[k]
-			sent += float64(p.Sent)
-			h.Loss += loss * float64(p.Sent)
-			h.Trip = max(h.Trip, p.P99.Duration())
-		}
-		h.Loss /= max(sent, 1)
-		hours = append(hours, h)
 	}
-
-	return hours, nil
 }
 
 // keepWorst adds a path, unless its line has a worse one. Points are large, so it keeps only maxLines.

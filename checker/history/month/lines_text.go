@@ -54,9 +54,11 @@ func (l Line) Summary() string {
 
 // faults words the loss, the outages and the delay of a line that has had any of them.
 func (l Line) faults() string {
+	length := min(l.Chart.Step, time.Hour)
+
 	var clauses []string
-	if h := l.LossiestHour; h.Loss > 0 {
-		clauses = append(clauses, fmt.Sprintf("lost up to %s of its packets, %s", format.Loss(h.Loss), hourText(h.Begin)))
+	if p := l.lossiest; p.loss > 0 {
+		clauses = append(clauses, fmt.Sprintf("lost %s of its packets at worst, %s", format.Loss(p.loss), periodText(p.begin, length)))
 	}
 
 	if outages := l.Chart.Outages; len(outages) > 0 {
@@ -68,14 +70,14 @@ func (l Line) faults() string {
 		clauses = append(clauses, text)
 	}
 
-	if h := l.SlowestHour; h.Trip > 0 {
-		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(h.Trip), hourText(h.Begin)))
+	if p := l.slowest; p.trip > 0 {
+		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(p.trip), periodText(p.begin, length)))
 	}
 
 	return strings.Join(clauses, ", and ")
 }
 
-// hourText names the hour that begins at an instant.
-func hourText(begin time.Time) string {
-	return begin.Format("on 2 January between 15:04 and ") + begin.Add(time.Hour).Format("15:04")
+// periodText names a period of a day.
+func periodText(begin time.Time, length time.Duration) string {
+	return begin.Format("on 2 January between 15:04 and ") + begin.Add(length).Format("15:04")
 }

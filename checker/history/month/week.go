@@ -23,9 +23,9 @@ func (m *Month) LastWeek() string {
 
 	if all, most, worst := m.tokenLosses(since); all > 0 {
 		if all == most {
-			return fmt.Sprintf("Corosync lost the token %s %s, %s", evidence.Times(all), span, hourText(worst))
+			return fmt.Sprintf("Corosync lost the token %s %s, %s", evidence.Times(all), span, periodText(worst, time.Hour))
 		}
-		return fmt.Sprintf("Corosync lost the token %s %s, most often %s", evidence.Times(all), span, hourText(worst))
+		return fmt.Sprintf("Corosync lost the token %s %s, most often %s", evidence.Times(all), span, periodText(worst, time.Hour))
 	}
 
 	var faults []Entry
