@@ -141,7 +141,6 @@ func (r *incidentsRun) search(
 ) (list archive.Incidents, hasPages bool, err error) {
 	var reported archive.Incidents
 	reported.Open, reported.Past = present.Record()
-	reported = reported.Select("", time.Time{}) // Its lists are never null.
 
 	asked := query
 	if len(query) == 0 { // The Report has the answer, so this only finds out about the pages.
