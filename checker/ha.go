@@ -40,6 +40,9 @@ type HANode struct {
 	Reset    *Until `json:"reset,omitempty"`
 	Guests   int    `json:"guests"` // guests that run or may run there
 
+	// Maintenance says that its LRM is in maintenance. Placement also knows of a request for that.
+	Maintenance bool `json:"maintenance,omitempty"`
+
 	// These describe a running countdown.
 	Cause    proxmox.FenceCause `json:"cause,omitempty"`
 	Deadline *Seconds           `json:"deadline,omitempty"` // time left to begin a repair that a renewal follows in time

@@ -87,6 +87,9 @@ func (h *HA) LRM(node string) (LRM, bool) {
 	return h.LRMs[i], true
 }
 
+// InMaintenance reports whether an LRM is in maintenance, or is entering it.
+func (l LRM) InMaintenance() bool { return l.State == LRMMaintenance || l.Mode == LRMMaintenance }
+
 // HoldsWatchdog reports whether an LRM in this state has its watchdog open (HA/LRM.pm). In maintenance it keeps the watchdog open until the
 // last service has left.
 func (l LRM) HoldsWatchdog() Tri {

@@ -31,7 +31,7 @@ func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) 
 		all = append(all, Check{"agent", Condition, text})
 	} else {
 		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
-		all = append(all, s.checkHA(action))
+		all = append(all, s.checkHA(action), s.checkMaintenance(action))
 		all = append(all, s.checkGuests(action, guests)...)
 	}
 	all = append(all, s.checkCeph(action))
@@ -52,7 +52,7 @@ func (s *State) leaving(action whatif.Action) (ids []uint32, signs []string) {
 		case n.Member != checker.Yes, slices.Contains(action.Stop, n.ID):
 		case n.Agent == checker.AgentStopped:
 			stopped = append(stopped, n.ID)
-		case ha != nil && ha.Placement != nil && ha.Placement.Node(n.Name).Maintenance:
+		case ha != nil && inMaintenance(ha, n.Name):
 			maintained = append(maintained, n.ID)
 		}
 	}
@@ -65,6 +65,14 @@ func (s *State) leaving(action whatif.Action) (ids []uint32, signs []string) {
 	}
 
 	return slices.Concat(stopped, maintained), signs
+}
+
+func inMaintenance(ha *checker.HA, node string) bool {
+	if ha.Placement != nil {
+		return ha.Placement.Node(node).Maintenance
+	}
+
+	return slices.ContainsFunc(ha.Nodes, func(n checker.HANode) bool { return n.Name == node && n.Maintenance })
 }
 
 // checkNodes looks for nodes that are missing or may be leaving.

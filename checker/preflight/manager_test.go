@@ -133,7 +133,7 @@ func (c *recorded) stateOf(t testing.TB, pve *proxmox.Snapshot) *State {
 	for i, name := range c.Nodes {
 		lrm, _ := pve.HA.LRM(name)
 		r.Cluster.Nodes[i].Name, r.Cluster.Nodes[i].Site = name, ""
-		r.HA.Nodes = append(r.HA.Nodes, checker.HANode{Name: name, Armed: lrm.HoldsWatchdog(), Guests: guests[name]})
+		r.HA.Nodes = append(r.HA.Nodes, checker.HANode{Name: name, Armed: lrm.HoldsWatchdog(), Guests: guests[name], Maintenance: lrm.InMaintenance()})
 		if slices.Contains(c.Offline, name) {
 			r.Standing.Present.Absent = append(r.Standing.Present.Absent, r.Cluster.Nodes[i].ID)
 		}

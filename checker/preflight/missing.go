@@ -107,6 +107,16 @@ func (s *State) checkHA(action whatif.Action) Check {
 	return Check{"ha", Condition, "It is unknown whether HA works: " + missing + "."}
 }
 
+// checkMaintenance says if it is unknown whether maintenance was requested for a node that stays.
+func (s *State) checkMaintenance(action whatif.Action) Check {
+	missing := s.missing(proxmox.TopicPlacement)
+	if missing == "" || len(s.stoppingMembers(action)) == 0 || s.report.HA == nil || s.report.HA.Placement != nil {
+		return Check{}
+	}
+
+	return Check{"ha", unseenIf(s.acceptsUnseen()), "It is unknown whether another node is about to go into maintenance: " + missing + "."}
+}
+
 // checkUnplacedGuests is checkGuests for an agent that cannot tell what HA does with the guests.
 func (s *State) checkUnplacedGuests(action whatif.Action) Check {
 	stopping := without(action.Stop, s.cluster.Present.Absent)

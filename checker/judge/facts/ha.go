@@ -323,6 +323,8 @@ func haNode(f *Facts, fence *proxmox.Fence, guests int) checker.HANode {
 		Reason:   fence.Why,
 		Basis:    fence.From,
 		Guests:   guests,
+
+		Maintenance: putInMaintenance(f, fence.Node),
 	}
 	if fence.Counting != checker.Yes {
 		return n

@@ -60,5 +60,5 @@ func putInMaintenance(f *Facts, name string) bool {
 	}
 
 	lrm, found := f.In.Proxmox.HA.LRM(name)
-	return found && (lrm.State == proxmox.LRMMaintenance || lrm.Mode == proxmox.LRMMaintenance)
+	return found && lrm.InMaintenance()
 }
