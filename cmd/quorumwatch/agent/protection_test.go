@@ -213,7 +213,10 @@ func TestHAStaysDisarmed(t *testing.T) {
 		disarmed.Store(false)
 		watch.Idle(2 * time.Minute)
 		w.expectMessages("ha-manager crm-command arm-ha", "HA was disarmed for")
-		w.expectHeadline(1, "Safe. The cluster survives", whatif.Good)
+		w.expectHeadline(1, "Safe. Quorum survives", whatif.Good) // The guests have no sizes.
+		if lapses := w.Report(1).Standing.Lapses; len(lapses) > 0 {
+			t.Errorf("the headline still has %v", lapses)
+		}
 	})
 }
 
