@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -150,7 +151,10 @@ func (b *Browser) receive(t *testing.T) (m message) {
 	case "Page.loadEventFired":
 		b.loaded = true
 	case "Log.entryAdded", "Runtime.consoleAPICalled", "Runtime.exceptionThrown":
-		b.console = append(b.console, string(m.Params))
+		// Chromium notes it when a test types into a field before the page has focused one.
+		if text := string(m.Params); !strings.Contains(text, "Autofocus processing was blocked") {
+			b.console = append(b.console, text)
+		}
 	}
 
 	return m
