@@ -1,4 +1,4 @@
-# A tag v1.2.3 becomes a release if all tests pass. It needs the secret SIGNING_KEY: see docs/upgrade.md.
+# A tag v1.2.3 becomes a release if all tests pass. It needs the secret SIGNING_KEY: see CONTRIBUTING.md.
 name: release
 on:
   push: {tags: ["v*"]}
