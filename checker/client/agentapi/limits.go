@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// The limits of an answer, which docs/limits.md states. The size alone does not bound the memory: the three bytes "{},"
+// The limits of an answer, which cmd/quorumwatch/agent/DESIGN.md states.
+// The size alone does not bound the memory: the three bytes "{},"
 // in a list become a struct of more than a kilobyte.
 const (
 	maxReport = 16 << 20

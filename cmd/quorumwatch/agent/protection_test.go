@@ -124,7 +124,7 @@ func TestAgentAway(t *testing.T) {
 
 // TestAgentAwayWithItsNode: the time in which a node is off does not count, but its agent must come back with it.
 func TestAgentAwayWithItsNode(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	prepare := func(n *node) {
 		forHours(n)
@@ -169,7 +169,7 @@ func (h disarmable) Open(name string) (fs.File, error) {
 
 // TestHAStaysDisarmed: disarmed HA is in the headline at once, and is told once after an hour, whatever restarts meanwhile.
 func TestHAStaysDisarmed(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	c := scenario.HAScenario{Cluster: scenario.Cluster{Sites: []int{3}, Links: 2}, Armed: []uint32{1}, Manager: 1}
 	var pve *scenario.PVE
@@ -261,7 +261,7 @@ func TestLastSpareLink(t *testing.T) {
 
 // TestNodeWithoutAgent: a member may run without an agent if it never had one, or if somebody has acknowledged its absence.
 func TestNodeWithoutAgent(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	inWorld(t, scenario.Cluster{Sites: []int{4}, Links: 2}, forHours, func(w *world) {
 		for node := range uint32(4) {

@@ -97,7 +97,7 @@ func TestOpenIncidentsOutliveRestart(t *testing.T) {
 		"a dead link takes in a delay": {slowCard, longStall, deadLink, 3 * time.Minute, whole, false},
 		"its link is removed":          {deadLink, longStall, noFault, 3 * time.Minute, oneLink, false},
 	}
-	for _, seed := range tier.NewSeries(t, 0, 2, 30) {
+	for _, seed := range tier.NewSeries(t, 0, 1, 30) {
 		random := rand.New(rand.NewPCG(seed, 8))
 		cases[fmt.Sprint(seed)] = restart{
 			first:        linkTroubles[random.IntN(len(linkTroubles))],

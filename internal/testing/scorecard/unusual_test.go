@@ -89,7 +89,9 @@ func TestLinesThatGetWorse(t *testing.T) {
 		"loss grows":          {loss, 150 * s, `loses`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tier.Long(t)
+			if tier.Long(t); c.ScriptEnds > 10*time.Minute {
+				tier.Nightly(t)
+			}
 			t.Parallel()
 
 			direct(t, c.Case, func(p *player, until func(time.Duration)) {
