@@ -51,18 +51,21 @@ func notePart(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
 	}
 }
 
-// withoutFenced leaves out the silence of the nodes that a bad line has fenced. It is an effect of that line, and no
-// new fault.
+// withoutFenced leaves out the silence of the nodes that a bad line has fenced, and of those that a cut has fenced on this
+// side. It is an effect of that fault, and no new one.
 func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
 	for k := range f.Resets {
 		r := &f.Resets[k]
 		holder := prev.Holder(&r.Reset)
-		if holder == nil || !holder.Slow() || r.Node == f.Local.ID || !r.Silenced(f.Now) {
+		if holder == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
 			continue
 		}
 
+		onThisSide := holder.Cause == incident.Cut && !f.Daemon.Quorate() && !holder.Place.Separates(f.Local.ID, r.Node)
 		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
-			return x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
+			isEffect := holder.Slow() || onThisSide && !holder.Place.Separates(x.Path.A, x.Path.B)
+
+			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
 		})
 	}
 

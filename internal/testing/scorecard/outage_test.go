@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -15,20 +16,21 @@ func TestOutagesThatFence(t *testing.T) {
 
 	const s = time.Second
 
-	for kind, faults := range map[Kind][]Fault{
-		OutageByCut: {silence(3, AllLinks, 15, 170)},
-		OutageByLine: {
+	line := Case{
+		Name: "bad line", Seed: 1, Kind: OutageByLine, Cluster: threeNodes(1), Distance: time.Millisecond,
+		Armed: true, BootAfter: 40 * s, Tail: 5 * time.Minute,
+		Faults: []Fault{
 			{What: Loses, Nodes: []uint32{3}, From: 15 * s, Until: 170 * s, Loss: 0.3},
 			{What: Jitters, Nodes: []uint32{3}, From: 15 * s, Until: 170 * s, Wait: 150 * time.Millisecond, Spread: Normal, Step: 100 * time.Millisecond},
 		},
-	} {
-		t.Run(string(kind), func(t *testing.T) {
+	}
+	site := GenerateOutage(7026) // Its two nodes are fenced 7 s apart, so that each misses the other.
+
+	for _, c := range []Case{line, site} {
+		t.Run(string(c.Kind), func(t *testing.T) {
 			t.Parallel()
 
-			record := Play(t, Case{
-				Name: string(kind), Seed: 1, Kind: kind, Cluster: threeNodes(1), Distance: time.Millisecond,
-				Faults: faults, Armed: true, BootAfter: 40 * s, Tail: 5 * time.Minute,
-			})
+			record := Play(t, c)
 
 			var story []string
 			for _, m := range record.Messages {
@@ -36,8 +38,14 @@ func TestOutagesThatFence(t *testing.T) {
 			}
 
 			o := judgeOutage(record)
-			if o == nil || o.Fences == 0 || o.Untold > 0 || len(o.False) > 0 || o.Blamed {
+			if o == nil || o.Fences == 0 || o.Untold > 0 || len(o.False) > 0 || o.Blamed || o.Incidents != 1 {
 				t.Fatalf("%+v\n%s", o, strings.Join(story, "\n"))
+			}
+
+			for _, r := range record.Reports {
+				if c.Kind == OutageByCut && (len(r.Past) == 0 || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return i.Place.Inside })) {
+					t.Errorf("%s has lost the place of the cut: %v", r.Node.Name, r.Past)
+				}
 			}
 
 			ends := func(m Message) bool { return m.Phase == "ended" && len(m.Fenced) > 0 }
