@@ -245,9 +245,11 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 	others := facts.GroupOf(f, nodesOf(far, anyPartition))
 	hedge := checker.HedgeWord(len(nodesOf(far, isObserved)) < len(others.Nodes))
 
-	switch {
+	switch fences := describe.FencesOf(f, others.Nodes); {
 	case len(far) == 0:
 		return format.Text{}
+	case len(running.Nodes)+len(undecided.Nodes) > 0 && fences != nil: // Their votes would suffice, but they have gone down.
+		return describe.FenceClauses(f, fences)[0]
 	case len(running.Nodes) > 0:
 		return format.Textf("%s%s %s running", facts.GroupNameAfter(running, f, here), hedge, running.Verb("keeps", "keep"))
 	case len(undecided.Nodes) > 0:

@@ -33,7 +33,7 @@ func TestGenerateWorsening(t *testing.T) {
 
 // TestStoredCases: the generators still make the first cases whose results are stored.
 func TestStoredCases(t *testing.T) {
-	for file, generate := range map[string]func(uint64) Case{"stored.jsonl": Generate, "worsening.jsonl": GenerateWorsening} {
+	for file, generate := range map[string]func(uint64) Case{"stored.jsonl": Generate, "worsening.jsonl": GenerateWorsening, "outage.jsonl": GenerateOutage} {
 		stored, err := Load("testdata/" + file)
 		if err != nil {
 			t.Fatal(err)
