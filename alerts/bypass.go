@@ -15,14 +15,6 @@ import (
 // This file finds the losses that page in any phase, in spite of all limits: a quorum or a member that stays lost, and a
 // countdown to a fence. Each pages once, and again when it has ended and come back.
 
-const (
-	// nearFence is the time left from which a countdown no longer waits. A short cut ends before that.
-	nearFence = 30 * time.Second
-
-	// startsWithin is how long an agent takes after its start to learn of all losses.
-	startsWithin = 10 * time.Second
-)
-
 // loss is the newest time in which a node had no quorum, or the watchdogs of an incident counted down.
 type loss struct {
 	since, seen time.Time // when it began, and when it was last seen
@@ -45,7 +37,7 @@ func quorumOf(node uint32) string { return fmt.Sprint("quorum of ", node) }
 func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 	for _, node := range i.Lost {
 		fenced := func(x incident.Reset) bool { return x.Node == node && (x.Fenced() || x.State == incident.ResetCertain) }
-		if !slices.ContainsFunc(i.Resets, fenced) { // The message about the fence tells that.
+		if !slices.ContainsFunc(i.Resets, fenced) { // Otherwise the message about its fence reports the loss.
 			all = append(all, threat{what: quorumOf(node)})
 		}
 	}
@@ -58,7 +50,7 @@ func threats(i *checker.Incident, r *checker.Report) (all []threat) {
 	for k := range i.Resets {
 		if reset := &i.Resets[k]; reset.Running() {
 			countdowns.foreseen = instants.Earlier(cmp.Or(countdowns.foreseen, reset.Foreseen), reset.Foreseen)
-			countdowns.pressing = countdowns.pressing || !reset.At.IsZero() && reset.At.Sub(r.At) <= nearFence
+			countdowns.pressing = countdowns.pressing || !reset.At.IsZero() && reset.At.Sub(r.At) <= policy.NearFence
 		}
 	}
 	if !countdowns.foreseen.IsZero() {
@@ -78,7 +70,7 @@ func (l *ledger) noteLosses(now time.Time, r *checker.Report) {
 	for k := range r.Incidents {
 		i := &r.Incidents[k]
 		for _, t := range threats(i, r) {
-			if now.Sub(l.began) < startsWithin { // Others may have told it long ago.
+			if now.Sub(l.began) < policy.StartsWithin { // Others may have told it long ago.
 				t.foreseen = i.Began()
 			}
 			present[t.what] = instants.Later(present[t.what], t.foreseen)
@@ -134,7 +126,7 @@ func (l *ledger) untoldLoss(now time.Time, r *checker.Report, e Entry) (*checker
 func (l *ledger) lossesToldAt(e Entry, is loss) time.Time {
 	switch {
 	case e.Phase.Standing(), e.Phase == incident.PhaseRecovered: // It tells none of them.
-		return instants.Later(e.At.Add(-nearFence), l.lossesToldAt(l.lastAlarm, is))
+		return instants.Later(e.At.Add(-policy.NearFence), l.lossesToldAt(l.lastAlarm, is))
 	case e.Phase == incident.PhaseSplit && is.before.IsZero(): // The incident may get the loss a moment after its result.
 		return e.At.Add(seenApart)
 	}

@@ -183,7 +183,7 @@ func (l *ledger) update(now time.Time, s Input) {
 			return
 		}
 
-		if n.Status == Firing && (n.Phase.Bad() || l.wary) { // The end of this one alarm is no all-clear.
+		if n.Status == Firing && (n.Phase.Bad() || l.wary) { // One alarm has ended, but the danger lasts.
 			n.Incident.Alarm.Clear, n.Incident.Alarm.Summary = time.Time{}, nil
 		}
 
@@ -241,7 +241,7 @@ func (l *ledger) leftToOutage(r *checker.Report, i *checker.Incident, name, ofOu
 	e, told := l.Sent[name]
 	told = told && !e.Over
 
-	// A line that has become urgent beside an alarm is no second one.
+	// A line that becomes urgent during an alarm does not page again.
 	o := r.Outage
 	beside := o != nil && !i.Paged.After(o.Last.Add(seenApart)) && (!o.Phase.Bad() || r.At.Sub(o.At) < policy.Window)
 	pagedBeside := beside && i.Severity == checker.Critical && !i.Traits().Condition && l.inToldOutage(i)

@@ -45,7 +45,7 @@ func TestLimitLosesNothing(t *testing.T) {
 			s.pass(time.Second)
 		}
 
-		s.begin("host/disk", checker.Critical) // It is no part of the outage.
+		s.begin("host/disk", checker.Critical) // It does not belong to the outage.
 		s.begin("vital", checker.Critical)
 		bypass := s.open["vital"]
 		bypass.NoQuorum, bypass.Alarm.Starts = true, []time.Time{time.Now()}

@@ -157,7 +157,10 @@ func hostsStall(r *checker.Report) bool {
 // repeatsStall reports whether hosts stall, and the phase is no worse than the last message. Each stall looks like a new
 // cut. A loss that lasts still passes.
 func repeatsStall(r *checker.Report, e Entry, about *checker.Incident) bool {
-	return hostsStall(r) && !e.Over && e.Phase.Bad() && r.Outage.Phase <= min(e.Phase, incident.PhaseSplit) && !about.Forced()
+	paged := !e.Over && e.Phase.Bad()
+	noWorse := r.Outage.Phase <= min(e.Phase, incident.PhaseSplit) && !about.Forced()
+
+	return paged && noWorse && hostsStall(r)
 }
 
 // reasonOfPhase returns Worse, which rings a pager again, unless the phase only confirms the warning or is better.

@@ -155,6 +155,12 @@ const (
 	// StallClearAfter is how much longer it waits after a stall. Chosen: an overloaded host stalls again within that time.
 	StallClearAfter = 30 * time.Second
 
+	// NearFence is the time left from which a countdown passes all limits. Chosen: a short cut ends before that.
+	NearFence = 30 * time.Second
+
+	// StartsWithin is how long a new agent takes an alarm for one that may have been told. Chosen: it has read everything by then.
+	StartsWithin = 10 * time.Second
+
 	// ResultFirst is how long a guess about quorum waits for the result that replaces it. Chosen: both would otherwise
 	// arrive together.
 	ResultFirst = 1500 * time.Millisecond

@@ -86,7 +86,9 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 			return err
 		}
 		var answer agent.Acknowledged
-		_ = askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer) // An older agent has none.
+		if err := askControl(cmd.Context(), controlSocket(c), http.MethodGet, "/acknowledged", &answer); err != nil {
+			return err
+		}
 
 		switch {
 		case s != nil:

@@ -14,15 +14,12 @@ import (
 
 // This file makes one outage of the incidents that have an alarm, and words its fences.
 
-// startsWithin is how long an agent takes after its start to learn of all alarms.
-const startsWithin = 10 * time.Second
-
 // StepOutage returns the next Outage, given the Report of this Step.
 func StepOutage(f *facts.Facts, prev incident.Outage, r *checker.Report) incident.Outage {
 	o := prev.Step(incident.OutageInput{
 		Now:      f.Now,
 		Open:     r.Incidents,
-		Starting: f.Ago(f.Started) < startsWithin,
+		Starting: f.Ago(f.Started) < policy.StartsWithin,
 		Decided:  r.Decided(),
 		Loses:    facts.LacksQuorum(f) || f.Split != nil && slices.Contains(f.Split.Loses, r.Node),
 	})
@@ -34,7 +31,7 @@ func StepOutage(f *facts.Facts, prev incident.Outage, r *checker.Report) inciden
 }
 
 // notePart marks an incident that belongs to the outage of a bad line: it has become critical by that line, or is the dead
-// link that has left the ring to it. A fault of a node's own services or disk is no part of that.
+// link that has left the ring to it. A fault of a node's own services or disk does not belong to it.
 func notePart(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
 	line := f.Unrest.Line
 	outlives := !slices.ContainsFunc(open, func(o checker.Incident) bool { return o.HasKey(i.PartOf) }) && !i.Traits().Condition
@@ -52,7 +49,7 @@ func notePart(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
 }
 
 // withoutFenced leaves out the silence of the nodes that a bad line has fenced, and of those that a cut has fenced on this
-// side. It is an effect of that fault, and no new one.
+// side. That silence is only an effect of the same fault.
 func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
 	for k := range f.Resets {
 		r := &f.Resets[k]
