@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -48,8 +49,8 @@ type contender struct {
 }
 
 // BenchmarkSmallCluster measures the cost of an agent in the usual cluster: three nodes with two links, a real Corosync and
-// nothing wrong. The tools that the agent runs count as its own time. A release runs on the same nodes at the same time,
-// so that a busy machine affects both alike. The figures are the means of the three agents.
+// nothing wrong. The tools that the agent runs count as its own time. A release, a bare loop and fping run on the same nodes at
+// the same time, so that a busy machine affects all alike. The figures are the means of the three nodes.
 func BenchmarkSmallCluster(b *testing.B) {
 	lab.Require(b)
 
@@ -58,29 +59,44 @@ func BenchmarkSmallCluster(b *testing.B) {
 		contenders = append(contenders, &contender{name: "release", program: program, port: 5512})
 	}
 
+	references := references(b)
+
 	nodes := startCluster(b)
 	for _, n := range nodes {
 		for _, c := range contenders {
 			c.start(b, n)
+		}
+		for _, r := range references {
+			r.start(b, n, nodes)
 		}
 	}
 	time.Sleep(smallSettles)
 
 	for b.Loop() {
 		var measuring sync.WaitGroup
-		used := make([]usage, len(contenders))
+		used, floors := make([]usage, len(contenders)), make([]usage, len(references))
 		period := measured(b)
 		for i, c := range contenders {
 			measuring.Go(func() { used[i] = observe(period, c.pids...) })
+		}
+		for i, r := range references {
+			measuring.Go(func() { floors[i] = observe(period, r.pids()...) })
 		}
 		measuring.Wait()
 
 		for i, c := range contenders {
 			c.requireWorking(b, nodes)
-			c.report(b, used[i])
+			reportSmall(b, c.name, used[i])
+		}
+		for i, r := range references {
+			reportSmall(b, r.name, floors[i])
 		}
 		b.ReportMetric(100*used[0].busy, "machine-%")
 		b.ReportMetric(0, "ns/op") // The duration of a run is fixed.
+	}
+
+	for _, r := range references {
+		r.finish(b)
 	}
 }
 
@@ -88,9 +104,13 @@ func todaysProgram(b *testing.B) string {
 	if program := os.Getenv(todayVariable); program != "" {
 		return program
 	}
+	return build(b, "../../../cmd/quorumwatch")
+}
 
-	program := filepath.Join(b.TempDir(), "quorumwatch")
-	if out, err := exec.Command("go", "build", "-o", program, "../../../cmd/quorumwatch").CombinedOutput(); err != nil {
+// build compiles a command, and returns its file.
+func build(b *testing.B, folder string) string {
+	program := filepath.Join(b.TempDir(), filepath.Base(folder))
+	if out, err := exec.Command("go", "build", "-o", program, folder).CombinedOutput(); err != nil {
 		b.Fatalf("go build: %v: %s", err, out)
 	}
 	return program
@@ -127,24 +147,23 @@ func startCluster(b *testing.B) []*lab.Node {
 
 func (c *contender) webAddress() string { return fmt.Sprint("127.0.0.1:", c.port+3000) }
 
-// start starts the agent on a node, with the garbage collector and timer slack of examples/quorumwatch.service.
+// start starts the agent on a node.
 func (c *contender) start(b *testing.B, n *lab.Node) {
+	process := startAsService(b, n, nil, c.program, "agent",
+		"--probe-port", fmt.Sprint(c.port), "--web-listen", c.webAddress(), "--state-dir", agents.StateDir+"-"+c.name)
+	c.pids = append(c.pids, process.PID())
+}
+
+// startAsService starts a program with the priority, garbage collector and timer slack of examples/quorumwatch.service.
+func startAsService(b *testing.B, n *lab.Node, out io.Writer, args ...string) *lab.Process {
 	// The agent would refuse the variables of this benchmark as unknown settings.
 	const asService = `echo 2000000 >/proc/self/timerslack_ns && exec env -i PATH="$PATH" GOGC=70 "$@"`
 
-	process, err := n.Start(lab.Command{
-		Args: []string{
-			"sh", "-c", asService, "sh", c.program, "agent",
-			"--probe-port", fmt.Sprint(c.port),
-			"--web-listen", c.webAddress(),
-			"--state-dir", agents.StateDir + "-" + c.name,
-		},
-		Nice: agents.Nice,
-	})
+	process, err := n.Start(lab.Command{Args: append([]string{"sh", "-c", asService, "sh"}, args...), Stdout: out, Nice: agents.Nice})
 	if err != nil {
 		b.Fatal(err)
 	}
-	c.pids = append(c.pids, process.PID())
+	return process
 }
 
 // requireWorking fails unless every agent follows Corosync and has answers on all paths. One that does nothing is cheap.
@@ -173,14 +192,15 @@ func (c *contender) requireWorking(b *testing.B, nodes []*lab.Node) {
 	}
 }
 
-func (c *contender) report(b *testing.B, u usage) {
+// reportSmall reports what a program used on one node.
+func reportSmall(b *testing.B, name string, u usage) {
 	seconds := u.elapsed.Seconds() * smallNodes
 
-	b.ReportMetric(100*(u.user+u.system+u.children).Seconds()/seconds, c.name+"-cpu-%")
-	b.ReportMetric(100*u.children.Seconds()/seconds, c.name+"-children-%")
-	b.ReportMetric(float64(u.wakeUps)/seconds, c.name+"-wakeups/s")
-	b.ReportMetric(float64(u.peak)/1024/smallNodes, c.name+"-peak-MiB")
-	b.ReportMetric(float64(u.own)/1024/smallNodes, c.name+"-own-MiB")
+	b.ReportMetric(100*(u.user+u.system+u.children).Seconds()/seconds, name+"-cpu-%")
+	b.ReportMetric(100*u.children.Seconds()/seconds, name+"-children-%")
+	b.ReportMetric(float64(u.wakeUps)/seconds, name+"-wakeups/s")
+	b.ReportMetric(float64(u.peak)/1024/smallNodes, name+"-peak-MiB")
+	b.ReportMetric(float64(u.own)/1024/smallNodes, name+"-own-MiB")
 }
 
 // fetch decodes the JSON at a URL.

@@ -72,7 +72,7 @@ func benchFping(b *testing.B) {
 		time.Sleep(startUp)
 		u := observe(d, cmd.Process.Pid)
 		finish(cmd)
-		sent, mean := fpingSummary(b, out.String())
+		sent, _, mean := fpingSummary(b, out.String())
 		rate := float64(sent) / (startUp + u.elapsed).Seconds()
 		u.report(b, uint64(rate*u.elapsed.Seconds()))
 		b.ReportMetric(rate, "sent/s")
@@ -81,19 +81,18 @@ func benchFping(b *testing.B) {
 }
 
 // fpingSummary sums lines as "127.61.0.2 : xmt/rcv/%loss = 60/60/0%, min/avg/max = 0.018/0.046/0.112".
-func fpingSummary(b *testing.B, out string) (sent int, meanUS float64) {
+func fpingSummary(b *testing.B, out string) (sent, received int, meanUS float64) {
 	var means []float64
 	for line := range strings.Lines(out) {
 		_, figures, ok := strings.Cut(line, "%loss = ")
 		if !ok {
 			continue
 		}
-		n, _, _ := strings.Cut(figures, "/")
-		count, err := strconv.Atoi(n)
-		if err != nil {
+		var requests, replies int
+		if _, err := fmt.Sscanf(figures, "%d/%d/", &requests, &replies); err != nil {
 			b.Fatalf("fping: %q", line)
 		}
-		sent += count
+		sent, received = sent+requests, received+replies
 		if _, times, ok := strings.Cut(figures, "max = "); ok {
 			if ms, err := strconv.ParseFloat(strings.Split(times, "/")[1], 64); err == nil {
 				means = append(means, 1e3*ms)
@@ -103,7 +102,7 @@ func fpingSummary(b *testing.B, out string) (sent int, meanUS float64) {
 	if len(means) == 0 {
 		b.Fatalf("unexpected output of fping: %.500s", out)
 	}
-	return sent, median(means)
+	return sent, received, median(means)
 }
 
 // benchIrtt runs one client for each target, as irtt requires, and one server.
