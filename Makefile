@@ -35,10 +35,9 @@ lab: not-on-a-node build ## five real Corosync nodes with a degraded link, in ne
 	bin/quorumlab up $(SPEC)
 test: deps ## the quick tests (-short), and a real Corosync where root and apt allow it: minutes
 	@$(TEST) test
-gate: deps ## what every change has to pass: lint, the quick and the long tests, compatibility, the race detector on each task
-	@$(TEST) gate
-check: gate ## the same
-test-all: gate ## the same
+long: deps ## after make test, what that has left out: the long tests, compatibility, the race detector on each task
+	@$(TEST) long
+gate: lint test long ## what every change has to pass
 nightly: deps ## all tests, the whole machine and fuzzing: hours (PART=packages, agents, daemons, courses, models, machine, race, fuzz or ./probe/...)
 	@$(if $(if $(PART),$(filter %machine %...,$(PART)),all),.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring)
 	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
@@ -55,9 +54,7 @@ deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
 not-on-a-node:
 	@.ci/not-on-a-node
-lint: analyze ## gofmt, vet, staticcheck, go.mod, architecture, conflict markers
-	@$(TEST) -short -timeout 20m ./internal/testing/arch
-analyze:
+lint: ## gofmt, vet, staticcheck, go.mod
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
 	$(ROOMY) $(SAME) $(GO) vet -tags byhand ./...
 	$(ROOMY) $(SAME) $(GO) tool staticcheck -tags byhand ./...
@@ -110,4 +107,5 @@ release: ## what a release publishes, in dist/release: Debian packages, archives
 	.ci/sign dist/release
 clean: ## remove what was built
 	rm -rf bin dist
-.PHONY: help build run lab test gate check test-all nightly scorecard playback race deps not-on-a-node lint analyze vulncheck compat add-release fuzz bench compare deb install picture release clean
+.NOTPARALLEL:
+.PHONY: help build run lab test long gate nightly scorecard playback race deps not-on-a-node lint vulncheck compat add-release fuzz bench compare deb install picture release clean

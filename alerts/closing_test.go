@@ -16,7 +16,7 @@ var onlyFirst = map[uint32]bool{2: true, 3: true, 4: true, 5: true}
 // after its return, and closed in the end. Blind agents send nothing.
 func TestAwayWhileAlertIsOpen(t *testing.T) {
 	first := tier.Seed(t, 0)
-	for seed := first; seed < first+tier.Pick[uint64](6, 20, 200); seed++ {
+	for seed := first; seed < first+tier.Pick[uint64](t, 6, 20, 200); seed++ {
 		w := newWorld(t, seed)
 		w.faults = []fault{{node: 4, start: 10 * time.Second, end: 4 * time.Minute, page: true, hidden: onlyFirst}}
 

@@ -206,7 +206,7 @@ func hear(kind string, s stream) (all []heard) {
 func TestLastMessageIsNoBetterThanTruth(t *testing.T) {
 	var good, repeated int
 
-	for seed := range tier.Pick[uint64](3, 15, 300) {
+	for seed := range tier.Pick[uint64](t, 3, 15, 300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		troubles := randomTroubles(random, 55, "quorum", "member", "countdown", "lrm", "ring", "noise")
 
@@ -250,7 +250,7 @@ func TestLastMessageIsNoBetterThanTruth(t *testing.T) {
 
 // TestLossesDoNotFlood: beyond the budget, only a new phase, a loss that lasts 20 s, or a countdown of a node's own costs a message.
 func TestLossesDoNotFlood(t *testing.T) {
-	for seed := range tier.Pick[uint64](1, 5, 100) {
+	for seed := range tier.Pick[uint64](t, 1, 5, 100) {
 		random := rand.New(rand.NewPCG(seed, 1))
 
 		var flapping []trouble

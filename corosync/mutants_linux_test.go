@@ -29,7 +29,7 @@ func TestMutants(t *testing.T) {
 		t.Fatal(err)
 	}
 	version := corosync.ParseVersion(out)
-	seed, count := tier.NewSeed(t, 1), tier.Pick(100, 100, 4000)
+	seed, count := tier.NewSeed(t, 1), tier.Pick(t, 100, 100, 4000)
 	m := newMutator(t, uint64(seed))
 	dir := t.TempDir()
 	files := make([][]byte, count)

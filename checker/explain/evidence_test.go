@@ -169,7 +169,7 @@ func TestOtherIncidentsChangeNothing(t *testing.T) {
 		}
 
 		random := rand.New(rand.NewPCG(tier.Seed(t, 5), uint64(i)))
-		for round := range rounds(9) {
+		for round := range rounds(t, 9) {
 			c := whole.part(random, round)
 			other := foreign[random.IntN(len(foreign))]
 			earlier := time.Duration(20+random.IntN(300)) * time.Minute
@@ -266,7 +266,7 @@ func TestNothingSureWithoutItsLines(t *testing.T) {
 
 	for i, whole := range slices.Concat(journals(t), invented(t)) {
 		random := rand.New(rand.NewPCG(tier.Seed(t, 6), uint64(i)))
-		for round := range rounds(6) {
+		for round := range rounds(t, 6) {
 			c := whole.part(random, round)
 			for _, a := range read(t, c.files).Accounts() {
 				if sureness[a.Confidence] == 0 {
@@ -305,7 +305,7 @@ func TestEveryAnswer(t *testing.T) {
 
 	for i, whole := range append(allCases(t), longLife(t)) {
 		random := rand.New(rand.NewPCG(tier.Seed(t, 7), uint64(i)))
-		for round := range rounds(6) {
+		for round := range rounds(t, 6) {
 			r := read(t, whole.part(random, round).files).Explain()
 
 			others := "0"

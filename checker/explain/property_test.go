@@ -27,7 +27,7 @@ func allCases(t testing.TB) []logCase {
 }
 
 // rounds returns how many random variants of each case a test tries.
-func rounds(usual int) int { return tier.Pick(usual/3, usual, 10*usual) }
+func rounds(t *testing.T, usual int) int { return tier.Pick(t, usual/3, usual, 10*usual) }
 
 // change returns the files of a case with the lines of each log changed.
 func (c logCase) change(f func(name string, lines []string) []string) map[string][]byte {
@@ -182,7 +182,7 @@ func TestForms(t *testing.T) {
 		}
 
 		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(i)))
-		for round := range rounds(12) {
+		for round := range rounds(t, 12) {
 			stamp := stampForms[random.IntN(len(stampForms))]
 			paste := pasteForms[random.IntN(len(pasteForms))]
 			if round == 0 {
@@ -222,7 +222,7 @@ func TestForms(t *testing.T) {
 		}
 	}
 
-	if t.Logf("%d of %d wrapped logs lost a line", wrongGuesses, guesses); wrongGuesses > tier.Pick(0, 0, tier.MostMisses(guesses, 0.002)) {
+	if t.Logf("%d of %d wrapped logs lost a line", wrongGuesses, guesses); wrongGuesses > tier.Pick(t, 0, 0, tier.MostMisses(guesses, 0.002)) {
 		t.Error("that is too many")
 	}
 }
@@ -250,7 +250,7 @@ func TestDeletions(t *testing.T) {
 		}
 
 		random := rand.New(rand.NewPCG(tier.Seed(t, 2), uint64(i)))
-		for round := range rounds(15) {
+		for round := range rounds(t, 15) {
 			share := []float64{0, 0.05, 0.2, 0.5, 0.8}[round%5]
 			files := c.change(func(_ string, lines []string) []string {
 				if random.IntN(4) == 0 {

@@ -86,7 +86,7 @@ func TestSeries(t *testing.T) {
 	const stall = "corosync[9]: [TOTEM ] Process pause detected for 3000 ms, flushing membership messages."
 
 	random := rand.New(rand.NewPCG(3, 0))
-	for round := range rounds(30) {
+	for round := range rounds(t, 30) {
 		count, nightly := 3+random.IntN(30), round%2 == 0
 		log := logLine(0, "oak", stall)
 		at := 2 * time.Hour
@@ -110,7 +110,7 @@ func TestStopsTogether(t *testing.T) {
 	random := rand.New(rand.NewPCG(4, 0))
 	seconds := func(most int) time.Duration { return time.Duration(random.IntN(most)) * time.Second }
 
-	for round := range rounds(30) {
+	for round := range rounds(t, 30) {
 		nodes, together := 2+random.IntN(6), round%2 == 0
 		var log string
 		for i := range nodes {

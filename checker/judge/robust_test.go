@@ -30,7 +30,7 @@ func TestAnyInput(t *testing.T) {
 	s.run(time.Second)
 	var state judge.State
 	now := s.start
-	for range tier.Pick(400, 2000, 20000) {
+	for range tier.Pick(t, 400, 2000, 20000) {
 		now = now.Add(time.Duration(rng.Int64N(int64(10*time.Second))) - 2*time.Second)
 		in := nonsense(rng, s.input(), now)
 		var r checker.Report

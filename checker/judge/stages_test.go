@@ -90,7 +90,7 @@ func firstWriter(stages judge.Stages) int {
 func forManySteps(t *testing.T, check func(judge.State, checker.Input)) {
 	first := tier.NewSeed(t, 0)
 
-	for seed := range tier.Pick(2, 2, 40) * len(troubles) {
+	for seed := range tier.Pick(t, 2, 2, 40) * len(troubles) {
 		rng := rand.New(rand.NewPCG(first+uint64(seed), 0))
 		s := newScene(t, time.Second, 1+rng.IntN(2), stretched...)
 		addWindows(s)

@@ -50,7 +50,7 @@ func someHost(t *testing.T, seed uint64) Input {
 func TestWithoutInput(t *testing.T) {
 	first := tier.Seed(t, 49)
 
-	for seed := first; seed < first+uint64(tier.Pick(20, 100, 1000)); seed++ {
+	for seed := first; seed < first+uint64(tier.Pick(t, 20, 100, 1000)); seed++ {
 		whole := someHost(t, seed)
 		if unknown := Unknown(whole); unknown != nil {
 			t.Errorf("seed %d: nothing is missing, but %q", seed, unknown)

@@ -178,7 +178,7 @@ func TestWithoutProxmoxInput(t *testing.T) {
 	all := readRecording(t)
 	random := rand.New(rand.NewPCG(tier.Seed(t, 49), 0))
 
-	for _, k := range random.Perm(len(all))[:tier.Pick(8, 40, len(all))] {
+	for _, k := range random.Perm(len(all))[:tier.Pick(t, 8, 40, len(all))] {
 		c := &all[k]
 		version := []string{"4.0.7", "5.2.0"}[random.IntN(2)]
 		ignoreGuests := random.IntN(2) == 0
@@ -329,7 +329,7 @@ func TestWithoutReportInput(t *testing.T) {
 	first := tier.Seed(t, 49)
 	mattered := map[string]bool{}
 
-	for seed := first; seed < first+uint64(tier.Pick(6, 20, 1000)); seed++ {
+	for seed := first; seed < first+uint64(tier.Pick(t, 6, 20, 1000)); seed++ {
 		whole := ask(t, troubled(seed))
 
 		for _, input := range reportInputs {

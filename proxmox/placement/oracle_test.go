@@ -298,7 +298,7 @@ func (w *world) targets() (names []string) {
 // eachWorld runs a check on generated worlds. Every third one has gaps.
 func eachWorld(t *testing.T, check func(seed uint64, w *world, gaps bool)) {
 	first := tier.Seed(t, 105)
-	for seed := first; seed < first+uint64(tier.Pick(1500, 3000, 100_000)) && !t.Failed(); seed++ {
+	for seed := first; seed < first+uint64(tier.Pick(t, 1500, 3000, 100_000)) && !t.Failed(); seed++ {
 		check(seed, newWorld(seed, seed%3 == 0), seed%3 == 0)
 	}
 }

@@ -72,7 +72,7 @@ func troubled(seed uint64) scene {
 func TestWithoutInput(t *testing.T) {
 	first := tier.Seed(t, 49)
 
-	for seed := first; seed < first+uint64(tier.Pick(24, 100, 5000)); seed++ {
+	for seed := first; seed < first+uint64(tier.Pick(t, 24, 100, 5000)); seed++ {
 		target := []string{"a2", "b1"}[seed%2]
 		whole := troubled(seed).between(t, "a1", target).Ask()
 

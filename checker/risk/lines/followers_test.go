@@ -30,7 +30,7 @@ func TestPairsOfStalls(t *testing.T) {
 func TestMitigationStaysTheSame(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, name := range tier.Sample(1, []string{"growing stalls on three links", "growing stalls between three sites"}) {
+	for _, name := range tier.Sample(t, 1, []string{"growing stalls on three links", "growing stalls between three sites"}) {
 		l, stateAt := namedLine(t, name)
 		analysisAt := analysesOf(t, l, stateAt)
 

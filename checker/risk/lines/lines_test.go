@@ -55,7 +55,7 @@ func analysisOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss fu
 // TestFigureFollowsChange: the figure is that since the loss last changed, however long it was another before.
 func TestFigureFollowsChange(t *testing.T) {
 	first := tier.Seed(t, 1)
-	for seed := first; seed < first+tier.Pick[uint64](3, 10, 200); seed++ {
+	for seed := first; seed < first+tier.Pick[uint64](t, 3, 10, 200); seed++ {
 		const change = 10 * time.Minute
 		line := analyze(t, seed, change+20*time.Second, func(at time.Duration) float64 {
 			if at < change {

@@ -32,7 +32,7 @@ func TestCostOfPeaks(t *testing.T) {
 		l := slowfault.UnevenLoss(seed, time.Hour)
 		l.Cluster, l.Links, l.Distance = scenario.Cluster{Sites: []int{2, 1}, Links: 1}, 1, time.Millisecond
 
-		truth := l.Truth(readCluster(t, l.Cluster).Cluster, tier.Pick(0, 20*time.Hour, 100*time.Hour)).PerHour
+		truth := l.Truth(readCluster(t, l.Cluster).Cluster, tier.Pick(t, 0, 20*time.Hour, 100*time.Hour)).PerHour
 		line := analyze(t, seed, l.Lasts, func(at time.Duration) float64 { return l.At(at).Loss }).Line
 
 		lines++
@@ -101,7 +101,7 @@ func TestAfterPeaks(t *testing.T) {
 		}
 	}
 
-	if misses > tier.Pick(0, 0, tier.MostMisses(analyses, 0.01)) {
+	if misses > tier.Pick(t, 0, 0, tier.MostMisses(analyses, 0.01)) {
 		t.Errorf("%d of %d surveys have missed the change", misses, analyses)
 	}
 }

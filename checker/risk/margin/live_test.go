@@ -39,9 +39,6 @@ func TestLiveAgainstRing(t *testing.T) {
 	tier.Long(t)
 
 	close, runs, seeds := 0, 0, uint64(3)
-	if tier.IsQuick() {
-		seeds = 1
-	}
 	for _, c := range []struct {
 		links int
 		token time.Duration

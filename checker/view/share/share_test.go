@@ -166,10 +166,7 @@ func TestDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	places := regexp.MustCompile(`:("[^"]*"|-?[0-9.e-]+|true|false|null|\[[0-9,]*\])`).FindAllIndex(text, -1)
-	accepted, every := 0, 20
-	if tier.IsQuick() {
-		every = 200
-	}
+	accepted, every := 0, tier.Pick(t, 200, 20, 20)
 	for i, place := range places {
 		for k, value := range []string{"null", "-9e9", "9e9", "1e-300", "4294967295", `"</style><script>"`, `"0001-01-01T00:00:00Z"`, `"9999-01-01T00:00:00Z"`, "[]"} {
 			if (i+k)%every != 0 {

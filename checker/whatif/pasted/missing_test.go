@@ -80,7 +80,7 @@ func TestHANotUnderstood(t *testing.T) {
 	random := rand.New(rand.NewPCG(tier.Seed(t, 49), 0))
 	sound := strings.Split(soundHA, "\n")
 
-	for range tier.Pick(500, 2000, 50000) {
+	for range tier.Pick(t, 500, 2000, 50000) {
 		fault := haFaults[random.IntN(len(haFaults))]
 		lines := strings.Split(strings.Replace(soundHA, fault[0], fault[1], 1), "\n")
 

@@ -64,7 +64,7 @@ func pagedCluster(t *testing.T, links int, body func(c *cluster, p *pager)) {
 func TestSiteCutNotifiesAtOnce(t *testing.T) {
 	tier.Long(t)
 
-	for run := range tier.Pick(1, 1, 10) {
+	for run := range tier.Pick(t, 1, 1, 10) {
 		t.Run(strconv.Itoa(run), func(t *testing.T) {
 			pagedCluster(t, 1, func(c *cluster, p *pager) {
 				c.pass(time.Duration(run) * 37 * time.Millisecond)

@@ -18,7 +18,7 @@ import (
 func TestRestartsOfNodes(t *testing.T) {
 	tier.Long(t)
 
-	for _, tt := range tier.Sample(1, []struct {
+	for _, tt := range tier.Sample(t, 1, []struct {
 		name  string
 		nodes string
 		clean bool  // they are shut down

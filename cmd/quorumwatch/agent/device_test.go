@@ -130,7 +130,7 @@ func TestEachDeviceFaultIsOneIncident(t *testing.T) {
 		},
 	}
 
-	for _, test := range tier.Sample(2, tests) {
+	for _, test := range tier.Sample(t, 2, tests) {
 		t.Run(test.name, func(t *testing.T) {
 			withTwoSites(t, "ffsplit", nil, func(c *cluster, p *pager) {
 				c.wantLacking("")

@@ -187,8 +187,8 @@ func TestFaults(t *testing.T) {
 
 	const longestByDay = 30 * time.Second
 
-	for k, tt := range tier.Sample(7, faultTests()) {
-		if tier.IsQuick() && !tt.quick {
+	for k, tt := range tier.Sample(t, 7, faultTests()) {
+		if tier.IsQuick(t) && !tt.quick {
 			continue
 		}
 		if !tier.IsNightly() {
@@ -196,7 +196,7 @@ func TestFaults(t *testing.T) {
 		}
 
 		t.Run(tt.name+", sites true", func(t *testing.T) { tt.run(t, true) })
-		if tier.Pick(false, tt.blind != nil || tt.quick && k%2 == 1, true) {
+		if tier.Pick(t, false, tt.blind != nil || tt.quick && k%2 == 1, true) {
 			t.Run(tt.name+", sites false", func(t *testing.T) { tt.run(t, false) })
 		}
 	}

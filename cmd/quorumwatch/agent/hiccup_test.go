@@ -14,7 +14,7 @@ func TestHiccupBesideCut(t *testing.T) {
 	tier.NoRace(t)
 
 	const gap = 350 * time.Millisecond
-	for _, before := range tier.Sample(1, []time.Duration{0, 200 * time.Millisecond, gap}) {
+	for _, before := range tier.Sample(t, 1, []time.Duration{0, 200 * time.Millisecond, gap}) {
 		t.Run(fmt.Sprint(before), func(t *testing.T) {
 			inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
 				w.cut("a1", "a2", 0, true)

@@ -16,7 +16,7 @@ import (
 func TestNoise(t *testing.T) {
 	tier.Nightly(t)
 
-	lasts := tier.Pick(time.Minute, 3*time.Minute, time.Hour)
+	lasts := tier.Pick(t, time.Minute, 3*time.Minute, time.Hour)
 	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 2))
 	inBubble(t, 1, func(c *cluster) {
 		between("a1 a2 w1", "b1 b2", simnet.Link{Loss: 0.0005, Jitter: 5 * time.Millisecond})(c)

@@ -126,7 +126,7 @@ func (m *mailbox) Notify(_ context.Context, n alerts.Notification) (string, erro
 func TestQueues(t *testing.T) {
 	tier.NoRace(t)
 
-	courses := tier.Sample(1, []queueCourse{
+	courses := tier.Sample(t, 1, []queueCourse{
 		{atPort: true, depth: 300 * time.Millisecond, staysFor: 40 * time.Second, bursts: 1},
 		{depth: 3500 * time.Millisecond, fillsIn: 15 * time.Second, staysFor: 15 * time.Second, drops: 0.03, bursts: 1},
 		{atPort: true, depth: 2 * time.Second, staysFor: 15 * time.Second, bursts: 1},

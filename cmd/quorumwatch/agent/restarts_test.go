@@ -164,7 +164,7 @@ func (p *pager) expect(t *testing.T, want ...string) {
 func TestRestartsAfterTheEnd(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, away := range tier.Sample(1, []time.Duration{0, 62 * time.Minute}) {
+	for _, away := range tier.Sample(t, 1, []time.Duration{0, 62 * time.Minute}) {
 		t.Run(away.String(), func(t *testing.T) {
 			pagedCluster(t, 1, func(c *cluster, p *pager) {
 				c.cut("a1 a2 w1", "b1 b2", 0, true)
@@ -215,7 +215,7 @@ func TestRestartsWithoutConfig(t *testing.T) {
 func TestRestartsWithoutState(t *testing.T) {
 	tier.Long(t)
 
-	for _, fresh := range tier.Sample(1, []string{"b1 b2", "a1 a2 b1 b2 w1"}) {
+	for _, fresh := range tier.Sample(t, 1, []string{"b1 b2", "a1 a2 b1 b2 w1"}) {
 		t.Run(fresh, func(t *testing.T) {
 			pagedCluster(t, 1, func(c *cluster, p *pager) {
 				names := strings.Fields(fresh)

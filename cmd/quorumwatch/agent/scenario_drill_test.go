@@ -26,10 +26,10 @@ func TestDrills(t *testing.T) {
 	}
 
 	all := slices.Concat(known, conducts, scenario.ActionDrills(), mended)
-	drills := tier.Pick(known[:1], slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasChance), all)
+	drills := tier.Pick(t, known[:1], slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasChance), all)
 
 	series := newDrillSeries(t, len(drills), func(all scenario.Tally) error {
-		if tier.IsQuick() { // One drill cannot try every rule.
+		if tier.IsQuick(t) { // One drill cannot try every rule.
 			return all.Checked.Err()
 		}
 		return errors.Join(all.Checked.Err(), all.Compared.Err(), all.DeadlinesErr())

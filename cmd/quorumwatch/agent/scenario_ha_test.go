@@ -23,7 +23,7 @@ func TestHAScenarios(t *testing.T) {
 	tier.NoRace(t)
 
 	known := scenario.KnownHA()
-	scenarios := tier.Pick(known[:1], known, known)
+	scenarios := tier.Pick(t, known[:1], known, known)
 	names := make([]string, len(scenarios))
 	for k, c := range scenarios {
 		names[k] = string(c.Acts[0].Kind)
@@ -37,7 +37,7 @@ func TestHAScenarios(t *testing.T) {
 	played := 0
 	t.Cleanup(func() {
 		t.Log(total)
-		if played == len(scenarios) && !tier.IsQuick() && min(total.Resets, total.Deadlines, total.Normal) == 0 {
+		if played == len(scenarios) && !tier.IsQuick(t) && min(total.Resets, total.Deadlines, total.Normal) == 0 {
 			t.Error("no reset, no repair at a deadline or no normal work was compared")
 		}
 	})

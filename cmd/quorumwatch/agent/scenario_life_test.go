@@ -20,7 +20,7 @@ import (
 func TestLives(t *testing.T) {
 	tier.Long(t)
 
-	lives := tier.Sample(2, life.Known())
+	lives := tier.Sample(t, 2, life.Known())
 	for _, seed := range tier.Series(t, 0, 0, 2) {
 		lives = append(lives, life.Generate(seed, 15))
 	}

@@ -16,7 +16,7 @@ func TestScenarios(t *testing.T) {
 	tier.NoRace(t)
 
 	all := scenario.Known()
-	known := tier.Pick(all[:1], slices.DeleteFunc(slices.Clone(all), scenario.Scenario.HasChance), all)
+	known := tier.Pick(t, all[:1], slices.DeleteFunc(slices.Clone(all), scenario.Scenario.HasChance), all)
 
 	var mu sync.Mutex
 	var tally scenario.Tally

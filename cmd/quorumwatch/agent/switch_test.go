@@ -14,7 +14,7 @@ import (
 func TestFaultsAfterSwitch(t *testing.T) {
 	tier.Long(t)
 
-	for _, tt := range tier.Sample(1, []struct {
+	for _, tt := range tier.Sample(t, 1, []struct {
 		name  string
 		back  string // nodes that work again
 		after time.Duration

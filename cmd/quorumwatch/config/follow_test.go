@@ -125,7 +125,7 @@ const (
 // TestLastGoodSettings plays edits, failures of pmxcfs and restarts of the agent. The agent must always have the last
 // good files that it could read, and say so if they are not the present ones.
 func TestLastGoodSettings(t *testing.T) {
-	for seed := range uint64(tier.Pick(3, 10, 300)) {
+	for seed := range uint64(tier.Pick(t, 3, 10, 300)) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
 			stateDir := t.TempDir()

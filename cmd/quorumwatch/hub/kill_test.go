@@ -24,10 +24,7 @@ func TestKill(t *testing.T) {
 	if database := os.Getenv("HUB_DATABASE"); database != "" {
 		serveForever(database)
 	}
-	rounds := 20
-	if tier.IsQuick() {
-		rounds = 2
-	}
+	rounds := tier.Pick(t, 2, 20, 20)
 	database := filepath.Join(t.TempDir(), "hub.db")
 	w := newWorld(t, database)
 	key, text := w.issue("owner", store.Uploads, store.Private, 0), document(t, "prod", "192.0.2.1")

@@ -175,7 +175,7 @@ func TestRuns(t *testing.T) {
 			}
 
 			seeds := []uint64{1, 2}
-			if tier.IsQuick() {
+			if tier.IsQuick(t) {
 				seeds = seeds[:1]
 			}
 			for _, seed := range seeds {

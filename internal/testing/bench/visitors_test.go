@@ -101,7 +101,7 @@ func TestVisitors(t *testing.T) {
 
 	// On a machine that is busy with other tests, the report is late without any visitor.
 	age := self.oldestReport()
-	if age > tier.Pick(0, 5*oldestReport, oldestReport) {
+	if age > tier.Pick(t, 0, 5*oldestReport, oldestReport) {
 		t.Errorf("the report was %v old", age)
 	}
 	t.Logf("peak memory %d MiB, oldest report %v", peak()>>10, age)

@@ -43,7 +43,7 @@ func judgeAll(t *testing.T, runs []Run) {
 		sound = append(sound, run)
 
 		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(run.Faults[0].From.UnixNano())))
-		for i, v := range append([]View{run.Whole()}, run.Views(random, tier.Pick(2, 6, 6))...) {
+		for i, v := range append([]View{run.Whole()}, run.Views(random, tier.Pick(t, 2, 6, 6))...) {
 			verdict, answer := judge(t, run, v)
 			views++
 			switch {

@@ -35,7 +35,7 @@ func TestCells(t *testing.T) {
 			clusters = append(clusters, cell{nodes: nodes, links: links, token: time.Second}, cell{nodes: nodes, links: links})
 		}
 	}
-	clusters = tier.Pick(nil, clusters[:1], tier.InTurn(t, 1, clusters))
+	clusters = tier.Pick(t, nil, clusters[:1], tier.InTurn(t, 1, clusters))
 
 	program := build(t)
 	for _, c := range clusters {

@@ -11,7 +11,7 @@ import (
 )
 
 // event is one line of go test -json: see go doc test2json.
-type event struct{ Action, Package, Test, Output string }
+type event struct{ Action, Package, Test, Output, Key string }
 
 // testName is a test or subtest of a package.
 type testName struct{ pkg, name string }
@@ -34,7 +34,7 @@ type reader struct {
 // readEvents counts the results of one go test, and prints the output of its failed tests.
 func readEvents(events io.Reader, out io.Writer) tally {
 	r := reader{
-		tally:    tally{skipped: map[string][]string{}},
+		tally:    tally{skipped: map[string][]testName{}, passedIn: map[testName]int{}},
 		out:      out,
 		running:  map[testName]string{},
 		failures: map[testName][]string{},
@@ -89,14 +89,23 @@ func (r *reader) testEvent(e event) {
 	case "output":
 		r.running[test] += e.Output
 		return
+	case "attr":
+		if e.Key == tier.Partial {
+			r.partial = append(r.partial, test.top())
+		}
+		return
 	case "pass":
 		r.passed++
+		r.passedIn[test.top()]++
 		if test == test.top() {
 			r.tops = append(r.tops, test)
 		}
 	case "skip":
 		reason := skipReason(r.running[test])
-		r.skipped[reason] = append(r.skipped[reason], test.name)
+		r.skipped[reason] = append(r.skipped[reason], test)
+		if reason != tier.NightlyNote {
+			r.partial = append(r.partial, test.top())
+		}
 	case "fail":
 		r.fail(test)
 	default:

@@ -1,6 +1,6 @@
 // Command runner runs the tests of a make target, as plan.go lists them, or else go test with its arguments:
 //
-//	runner test | gate | race | nightly [PART...]
+//	runner test | long | race | nightly [PART...]
 //	runner -short ./probe/...
 //
 // It prints the output of failed tests, the time of each package and stage, and the reasons for skipping. Its last line
@@ -23,13 +23,11 @@ import (
 )
 
 func main() {
-	p, err := planFor(os.Args[1:])
+	total, err := runTarget(os.Args[1:])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
 	}
-
-	total := runAll(p, os.Stdout)
 
 	fmt.Println(total)
 	if total.failed > 0 {
@@ -37,33 +35,57 @@ func main() {
 	}
 }
 
-// planFor returns the plan that the command line names, or one stage with its flags and packages.
-func planFor(args []string) (plan, error) {
+// runTarget runs the plan that the command line names, or one stage with its flags and packages.
+func runTarget(args []string) (tally, error) {
 	t, err := readTree()
 	if err != nil {
-		return nil, err
+		return tally{}, err
 	}
 
 	switch {
 	case len(args) > 0 && args[0] == "nightly":
-		return nightPlan(t, args[1:])
+		p, err := nightPlan(t, args[1:])
+		return runAll(p, os.Stdout), err
 	case slices.ContainsFunc(args, isPackage):
-		return plan{{stageOf(args)}}, nil
+		return runAll(plan{{stageOf(args)}}, os.Stdout), nil
 	case slices.Equal(args, []string{"test"}):
-		return testPlan(t), nil
+		return runQuick(t)
+	case slices.Equal(args, []string{"long"}):
+		return runLong(t)
 	case slices.Equal(args, []string{"race"}):
-		return plan{{raceOfAll(t)}}, nil
-	case !slices.Equal(args, []string{"gate"}):
-		return nil, fmt.Errorf("there is no plan %q: name test, gate, race, nightly or a package", args)
+		return runAll(plan{{raceOfAll(t)}}, os.Stdout), nil
 	}
+	return tally{}, fmt.Errorf("there is no plan %q: name test, long, race, nightly or a package", args)
+}
 
+// runQuick is make test.
+func runQuick(t tree) (tally, error) {
+	_ = os.Remove(remainderFile) // Mostly there is none.
+
+	total := runAll(testPlan(t), os.Stdout)
+	if total.failed > 0 {
+		return total, nil
+	}
+	return total, remainderOf(total).save()
+}
+
+// runLong is make long. Its count includes the tests that make test has finished.
+func runLong(t tree) (tally, error) {
 	if !t.hasCompiler {
 		if os.Getenv("CI") == "true" {
-			return nil, errors.New("the race detector needs gcc, and CI may not leave it out")
+			return tally{}, errors.New("the race detector needs gcc, and CI may not leave it out")
 		}
 		fmt.Println("SKIPPED: the race detector needs gcc")
 	}
-	return gatePlan(t), nil
+
+	left, err := takeRemainder()
+	if err != nil {
+		return tally{}, err
+	}
+
+	total := runAll(longPlan(t, left), os.Stdout)
+	total.passed += left.Passed
+	return total, nil
 }
 
 // runAll runs a plan, and then the disturbed tests, one at a time.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -66,5 +67,18 @@ func TestStallMayExplain(t *testing.T) {
 		if got := stallMayExplain(output); got != want {
 			t.Errorf("%q: %v, want %v", output, got, want)
 		}
+	}
+}
+
+// TestRemainder: make long gets each test that make test has skipped or shortened, and no other.
+func TestRemainder(t *testing.T) {
+	tier.Long(t)
+	t.Setenv("NIGHTLY", "")
+
+	quick := stage{flags: flags("-short -run TestTier"), packages: []string{"./testdata/cases"}}
+	left := remainderOf(runAll(plan{{quick}}, io.Discard))
+
+	if want := "-run=^(TestTierLong|TestTierLongCase|TestTierLongerSeries)$"; left.selection() != want || left.Passed != 2 {
+		t.Errorf("got %s after %d finished tests, want %s after 2", left.selection(), left.Passed, want)
 	}
 }

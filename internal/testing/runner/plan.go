@@ -45,20 +45,17 @@ func testPlan(t tree) plan {
 	}
 }
 
-// gatePlan is make gate. It has the quick tests, too. One lane computes, while the other one mostly waits.
-func gatePlan(t tree) plan {
-	once := flags("-count=1 -timeout 20m")
+// longPlan is make long. One lane computes, while the other one mostly waits.
+func longPlan(t tree, left remainder) plan {
+	once := append(flags("-count=1 -timeout 20m"), left.selection())
 
-	computes := lane{
-		{name: "lint", target: "analyze", yields: true},
-		{name: "tests", flags: once, packages: t.where(not(usesLab), not(is(compat))), yields: true},
-	}
+	computes := lane{{name: "tests", flags: once, packages: t.where(left.has, not(usesLab), not(is(compat))), yields: true}}
 	if t.hasCompiler {
 		computes = append(computes, raceOfTasks())
 	}
 
 	return plan{computes, {
-		{name: "real daemons", flags: slices.Concat(once, flags("-p 1 -parallel 6")), packages: t.where(usesLab)},
+		{name: "real daemons", flags: slices.Concat(once, flags("-p 1 -parallel 6")), packages: t.where(left.has, usesLab)},
 		{name: "compatibility", flags: once, packages: []string{compat}},
 	}}
 }

@@ -25,7 +25,12 @@ var smallTree = tree{hasCompiler: true, packages: []pkg{
 
 // TestPlans: each kind of run tests every package once without the race detector, and has the laboratory in one lane.
 func TestPlans(t *testing.T) {
-	for name, p := range map[string]plan{"test": testPlan(smallTree), "gate": gatePlan(smallTree), "night": {nightParts(smallTree)}} {
+	everywhere := remainder{Tests: map[string][]string{}}
+	for _, p := range smallTree.packages {
+		everywhere.Tests[p.path] = []string{"TestLong"}
+	}
+
+	for name, p := range map[string]plan{"test": testPlan(smallTree), "long": longPlan(smallTree, everywhere), "night": {nightParts(smallTree)}} {
 		runs, labLanes := map[string]int{}, map[int]bool{}
 		for k, lane := range p {
 			for _, s := range lane {

@@ -10,21 +10,25 @@ import (
 // tally counts the results of tests and subtests.
 type tally struct {
 	passed, failed int
-	tops           []testName          // passed, and are not subtests
-	skipped        map[string][]string // the names of tests, by reason
-	disturbed      []testName          // failed while the machine stalled
-	times          []string            // a line for each stage
+	tops           []testName            // passed, and are not subtests
+	passedIn       map[testName]int      // passed, by the test that they belong to
+	partial        []testName            // left something out that is not for the night, and are not subtests
+	skipped        map[string][]testName // by reason
+	disturbed      []testName            // failed while the machine stalled
+	times          []string              // a line for each stage
 }
 
 func (t *tally) add(other tally) {
 	t.passed += other.passed
 	t.failed += other.failed
 	t.disturbed = append(t.disturbed, other.disturbed...)
+	t.partial = append(t.partial, other.partial...)
 	t.times = append(t.times, other.times...)
 
 	if t.skipped == nil {
-		t.skipped = map[string][]string{}
+		t.skipped, t.passedIn = map[string][]testName{}, map[testName]int{}
 	}
+	maps.Copy(t.passedIn, other.passedIn)
 	for reason, names := range other.skipped {
 		t.skipped[reason] = append(t.skipped[reason], names...)
 	}
@@ -38,8 +42,13 @@ func (t tally) String() string {
 	lines := slices.Clone(t.times)
 
 	for _, reason := range slices.Sorted(maps.Keys(t.skipped)) {
-		which := strings.Join(t.skipped[reason], ", ")
-		if n := len(t.skipped[reason]); n > maxNames {
+		var names []string
+		for _, test := range t.skipped[reason] {
+			names = append(names, test.name)
+		}
+
+		which := strings.Join(names, ", ")
+		if n := len(names); n > maxNames {
 			which = fmt.Sprint(n, " tests")
 		}
 		lines = append(lines, fmt.Sprintf("skipped: %s (%s)", reason, which))

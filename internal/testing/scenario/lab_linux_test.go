@@ -28,7 +28,7 @@ func TestRealScenarios(t *testing.T) {
 	tier.RealTime(t)
 
 	all := scenario.Known()
-	known := slices.Concat(all[:1], tier.Pick(nil, nil, tier.InTurn(t, 2, all[1:])))
+	known := slices.Concat(all[:1], tier.Pick(t, nil, nil, tier.InTurn(t, 2, all[1:])))
 
 	program := build(t)
 	for k, c := range known {
@@ -96,7 +96,7 @@ func TestRealDrills(t *testing.T) {
 	tier.RealTime(t)
 
 	all, seeds := scenario.KnownDrills(), tier.NewSeries(t, 0, 0, 4)
-	known := slices.Concat(all[1:2], tier.Pick(nil, nil, tier.InTurn(t, 3, slices.Concat(all[:1], all[2:]))))
+	known := slices.Concat(all[1:2], tier.Pick(t, nil, nil, tier.InTurn(t, 3, slices.Concat(all[:1], all[2:]))))
 
 	program := build(t)
 	var compared scenario.Compared

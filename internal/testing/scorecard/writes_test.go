@@ -69,7 +69,7 @@ func (x realPoint) play(t *testing.T, seed uint64) float64 {
 // TestSimulatedHA compares the simulated watchdogs with real ones. With -v it prints the comparison.
 func TestSimulatedHA(t *testing.T) {
 	const expires, slack = 60, 1.25
-	runs := tier.Pick(20, 20, 100)
+	runs := tier.Pick(t, 20, 20, 100)
 
 	for _, x := range realPoints {
 		var waits []float64

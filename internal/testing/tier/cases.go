@@ -53,15 +53,15 @@ func NewSeed(t testing.TB, fixed uint64) uint64 {
 }
 
 // Series returns the seeds of that many generated cases. They count from 0, or from the number in NIGHTLY.
-func Series(t testing.TB, quick, gate, night int) []uint64 {
+func Series(t testing.TB, quick, long, night int) []uint64 {
 	t.Helper()
-	return countFrom(Seed(t, 0), Count(t, quick, gate, night))
+	return countFrom(Seed(t, 0), Count(t, quick, long, night))
 }
 
 // NewSeries is Series from a NewSeed.
-func NewSeries(t testing.TB, quick, gate, night int) []uint64 {
+func NewSeries(t testing.TB, quick, long, night int) []uint64 {
 	t.Helper()
-	return countFrom(NewSeed(t, 0), Count(t, quick, gate, night))
+	return countFrom(NewSeed(t, 0), Count(t, quick, long, night))
 }
 
 func countFrom(first uint64, n int) []uint64 {
@@ -73,12 +73,12 @@ func countFrom(first uint64, n int) []uint64 {
 }
 
 // Count is Pick for the length of a series. A number in SEEDS replaces the nightly one.
-func Count(t testing.TB, quick, gate, night int) int {
+func Count(t testing.TB, quick, long, night int) int {
 	t.Helper()
 
 	text := os.Getenv("SEEDS")
 	if text == "" || !IsNightly() {
-		return Pick(quick, gate, night)
+		return Pick(t, quick, long, night)
 	}
 
 	count, err := strconv.Atoi(text)
@@ -89,8 +89,8 @@ func Count(t testing.TB, quick, gate, night int) int {
 }
 
 // Sample returns the first n cases of a table, and at night all of them.
-func Sample[T any](n int, cases []T) []T {
-	return Pick(cases[:n], cases[:n], cases)
+func Sample[T any](t testing.TB, n int, cases []T) []T {
+	return Pick(t, cases[:n], cases[:n], cases)
 }
 
 // InTurn returns n cases of a table that takes too long for one night. The next night gets the next n, and a

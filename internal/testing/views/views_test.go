@@ -227,7 +227,7 @@ func TestEachField(t *testing.T) {
 	texts, edits := samples(t), allEdits()
 	random := rand.New(rand.NewPCG(tier.Seed(t, 1), 0))
 	random.Shuffle(len(edits), func(i, k int) { edits[i], edits[k] = edits[k], edits[i] })
-	edits = edits[:tier.Pick(5, 60, len(edits))]
+	edits = edits[:tier.Pick(t, 5, 60, len(edits))]
 
 	tried, accepted := 0, 0
 	for _, e := range edits {

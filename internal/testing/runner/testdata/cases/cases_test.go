@@ -63,3 +63,15 @@ func TestEndsTheProcess(t *testing.T) {
 	t.Log("last words")
 	os.Exit(3)
 }
+
+func TestTierQuick(t *testing.T) { t.Run(tier.Pick(t, "few", "few", "many"), func(*testing.T) {}) }
+
+func TestTierLong(t *testing.T) { tier.Long(t) }
+
+func TestTierNightly(t *testing.T) { tier.Nightly(t) }
+
+func TestTierLongCase(t *testing.T) { t.Run("long", func(t *testing.T) { tier.Long(t) }) }
+
+func TestTierLongerSeries(t *testing.T) {
+	t.Run("series", func(t *testing.T) { tier.Series(t, 1, 2, 3) })
+}
