@@ -326,7 +326,17 @@ func (l *ledger) waitsForOutage(r *checker.Report, i *checker.Incident) bool {
 
 // inToldOutage reports whether an incident was last critical in an outage that the receiver knows of.
 func (l *ledger) inToldOutage(i *checker.Incident) bool {
-	return slices.ContainsFunc(l.Outages, func(s policy.Span) bool { return !i.Paged.Before(s.From) && !i.Paged.After(s.To) })
+	during := func(s policy.Span) bool { return !i.Paged.Before(s.From) && !i.Paged.After(s.To) }
+
+	return slices.ContainsFunc(l.Outages, during) || l.beforeAllClear(i)
+}
+
+// beforeAllClear reports whether an incident was last critical between the last alarm message and its all-clear. A node
+// that boots at the end of an outage learns of its incident from the others, and has had no alarm itself.
+func (l *ledger) beforeAllClear(i *checker.Incident) bool {
+	alarm := l.lastAlarm.At
+
+	return !alarm.IsZero() && !i.Traits().Condition && i.Paged.After(alarm) && !i.Paged.After(l.cleared)
 }
 
 // openIncident returns the open incident that has a key or has had it, or nil.
