@@ -63,6 +63,8 @@ type Fence struct {
 
 	Guests       int `json:"guests"`        // that went down
 	RunningAgain int `json:"running_again"` // of those, as far as the sender has seen
+
+	GuestsUnknown bool `json:"guests_unknown,omitempty"` // the sender could not count them
 }
 
 // BodyVersion is the version of Body.
@@ -107,7 +109,7 @@ func NewBody(n alerts.Notification, full bool) Body {
 	}
 	if n.Outage != nil {
 		for _, r := range n.Outage.Fences {
-			b.Fenced = append(b.Fenced, Fence{r.Name, r.At.UTC(), r.State == incident.ResetHappened, r.Guests, len(r.Again)})
+			b.Fenced = append(b.Fenced, Fence{r.Name, r.At.UTC(), r.State == incident.ResetHappened, r.Guests, len(r.Again), r.GuestsUnknown})
 		}
 	}
 	if !full {

@@ -288,7 +288,10 @@ func Cost(i *checker.Incident) string {
 		costs = append(costs, "The cluster split.")
 	}
 	for k := range i.Resets {
-		if r := &i.Resets[k]; r.WentDown() {
+		switch r := &i.Resets[k]; {
+		case r.WentDown() && r.GuestsUnknown:
+			costs = append(costs, r.Name+" went down.")
+		case r.WentDown():
 			costs = append(costs, fmt.Sprintf("%s went down with %s.", r.Name, format.Count(r.Guests, "guest")))
 		}
 	}

@@ -88,7 +88,7 @@ func FenceClauses(f *facts.Facts, fences []incident.Reset) []format.Text {
 		return nil
 	}
 
-	return slices.DeleteFunc([]format.Text{fenceClause(f, fences), guestsClause(f, fences)}, format.Text.IsZero)
+	return slices.DeleteFunc([]format.Text{fenceClause(f, fences), guestsClause(f, fences), uncountedClause(f, fences)}, format.Text.IsZero)
 }
 
 func fenceClause(f *facts.Facts, fences []incident.Reset) format.Text {
@@ -120,6 +120,23 @@ func fenceClause(f *facts.Facts, fences []incident.Reset) format.Text {
 	}
 
 	return format.Textf("%s %s%s fenced %s", who, who.Verb("was", "were"), checker.HedgeWord(!certain), when)
+}
+
+// uncountedClause names the fenced nodes whose guests are missing in guestsClause, if there are any.
+func uncountedClause(f *facts.Facts, fences []incident.Reset) format.Text {
+	var nodes []checker.NodeRef
+	for _, r := range fences {
+		if node := (checker.NodeRef{ID: r.Node, Name: r.Name}); r.GuestsUnknown && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) == 0 {
+		return format.Text{}
+	}
+
+	slices.SortFunc(nodes, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
+
+	return format.Textf("it is unknown which guests ran on %s", checker.ListNodes(nodes))
 }
 
 func guestsClause(f *facts.Facts, fences []incident.Reset) format.Text {

@@ -82,7 +82,7 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 // nodes that return. It may have been down itself at that time.
 func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fences []ResetState) {
 	for _, p := range f.Peers {
-		r := ResetState{Reset: incident.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true}}
+		r := ResetState{Reset: incident.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}}
 		w := ResetWitness(f, &r)
 		if w.reset.IsZero() || incidents.Open.Alarmed(w.reset) == nil {
 			continue
@@ -188,7 +188,7 @@ func partOfRepair(recorded, present proxmox.FenceCause) bool {
 func listGuests(f *Facts, r *ResetState) {
 	s := &f.In.Proxmox
 	names := f.guests[r.Name]
-	r.Guests = len(names)
+	r.Guests, r.GuestsUnknown = len(names), len(names) == 0 && !s.Known(proxmox.PartGuests)
 	r.Names = names[:min(len(names), maxNames)]
 	r.Services, r.Down = nil, nil
 	if len(names) == 0 {
@@ -295,7 +295,7 @@ func followGuests(f *Facts, r *ResetState) {
 	}
 	for k := range f.In.Proxmox.Guests {
 		g := &f.In.Proxmox.Guests[k]
-		if down[g.ID] && g.Running == checker.Yes && CanWriteClusterFS(f, g.Node) && (g.Node != r.Name || r.Back) {
+		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || r.Back) {
 			r.Again = append(slices.Clip(r.Again), incident.Restart{Guest: guestName(g), Node: g.Node})
 			down[g.ID] = false
 		}
@@ -308,6 +308,12 @@ func followGuests(f *Facts, r *ResetState) {
 			r.Awaited++
 		}
 	}
+}
+
+// hasQuorum reports whether a node is known to have quorum, without which it starts no guest: this node has it, and
+// shares /etc/pve with that one.
+func hasQuorum(f *Facts, name string) bool {
+	return quorateNow(f, f.Local.Name) == checker.Yes && CanWriteClusterFS(f, name)
 }
 
 // Silenced reports whether a fence explains why the node is silent: it is due, or has happened and the node is not back.

@@ -275,6 +275,8 @@ func (o *haOracle) checkRecords(agent uint32) {
 		case i < 0 && (agent == truth.node || truth.kind != AllCut):
 			o.violate("%s has not recorded the reset of %s: %+v", o.name(agent), o.name(truth.node), records)
 		case i < 0:
+		case records[i].GuestsUnknown && agent != truth.node && truth.kind == AllCut: // It has only heard of that reset.
+			records = slices.Delete(records, i, i+1)
 		case records[i].Guests != truth.guests:
 			o.violate("%s has recorded %d guests of %s, not %d", o.name(agent), records[i].Guests, o.name(truth.node), truth.guests)
 			fallthrough
