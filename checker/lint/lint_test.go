@@ -253,7 +253,7 @@ func page() string {
 	var b strings.Builder
 	b.WriteString(head)
 	for _, r := range Rules() {
-		fmt.Fprintf(&b, "\n## %s\n\n**Condition:** %s.\n\n**Why:** %s\n\n**Fix:** %s.\n", r.Code, upper(r.Finds), r.Why, upper(r.Fix))
+		fmt.Fprintf(&b, "\n## %s\n\n%s.\n\n**Why:** %s\n\n**Fix:** %s.\n", r.Code, upper(r.Finds), r.Why, upper(r.Fix))
 	}
 	b.WriteString(blind)
 	return b.String()
@@ -262,22 +262,16 @@ func page() string {
 // head is the beginning of the page.
 const head = `# Lint
 
-To check a new corosync.conf before the cluster uses it:
+` + "`lint`" + ` says whether Corosync 3 starts with a file, which mistakes it ignores, and which settings are risky. It proposes corrections as a diff, and runs on any machine.
 
     quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
 
-` + "`quorumwatch lint`" + ` shows whether Corosync starts with a file, which mistakes Corosync ignores, and which settings are risky. It proposes corrections as a diff, and runs on any machine.
+Without an argument it checks this machine's corosync.conf, and ` + "`-`" + ` is standard input. With one file from each node it also shows their differences. On a node it also checks the interfaces and routes of the links.
 
-- Without an argument it checks this machine's corosync.conf. ` + "`-`" + ` is standard input.
-- With several files, one from each node, it also shows their differences.
-- On a cluster node it also checks the interfaces and routes of the links.
+` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and [` + "`absent`" + `](whatif.md#json).
+A serious finding has the severity ` + "`warning`" + `, or ` + "`critical`" + ` if Corosync does not start, and sets [the exit status](commands.md#exit-statuses).
 
-The [exit status](commands.md#exit-statuses) is 0 only if there is no serious finding.
-
-` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and ` + "`absent`" + `, the nodes that must be members again before it is applied.
-A serious finding has the severity ` + "`warning`" + `, or ` + "`critical`" + ` if Corosync does not start.
-
-Mistakes in the file, such as misspelled keys or conflicting options, have the code [config-warning](findings.md#config-warning). ` + "`lint`" + ` shows the 200 worst.
+Mistakes in the file have the code [config-warning](findings.md#config-warning). ` + "`lint`" + ` shows the 200 worst.
 
 | mistake | serious if |
 |---|---|
@@ -288,10 +282,10 @@ Mistakes in the file, such as misspelled keys or conflicting options, have the c
 The FIX corrects a line if its meaning is certain: it moves a comment to a line of its own, removes quotes, and corrects the spelling of a key or a value.
 A line that it cannot read stays, and you correct it by hand. It removes a key only if the default is the cure, as for a token that is too long. If it switches encryption on, a CAUTION (` + "`cure.caution`" + `) says what a running cluster needs first.
 
-` + "`lint`" + ` checks for Corosync 3. If a file is written for Corosync 2, the answer says so; if Corosync 3 refuses that file, ` + "`lint`" + ` proposes no correction, because it would stop the running cluster.
+If a file is written for Corosync 2, the answer says so. If Corosync 3 refuses that file, there is no correction, because it would stop the running cluster.
 The advice speaks of Proxmox VE's HA on a node of Proxmox VE, or if the file has the keys that Proxmox VE writes.
 
-The sections below describe the weak points that are visible before anything fails. The agent reports them with the same codes.
+The agent reports the following weak points with the same codes.
 T is the [effective token timeout](glossary.md#the-token-timeout).
 `
 

@@ -3,7 +3,7 @@ package policy
 import "time"
 
 // This file has the numbers that decide a level, a wait or a message, apart from allowances for late bulletins. Each says whether it was measured, is derived
-// from Corosync's timers, or was chosen. The table in docs/policy.md is made from these comments.
+// from Corosync's timers, or was chosen. The table in DESIGN.md is made from these comments.
 
 // What counts as an episode.
 const (

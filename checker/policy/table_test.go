@@ -17,7 +17,7 @@ import (
 
 const tableIntroduction = `# The numbers of the policy
 
-[Incidents](incidents.md) explains the rules that use these numbers. Each was measured, is derived from Corosync's timers, or was chosen.
+[Incidents](../../docs/incidents.md) explains the rules that use these numbers. Each was measured, is derived from Corosync's timers, or was chosen.
 Three can be set: ` + "`alerts.cut_after` lowers LatestCut, `failing_loss_percent` replaces FailingLoss, and `unusual_delay`" + ` replaces UnusualDelay.
 Not listed are the allowances, of 2 to 30 s, for bulletins and messages that are still on their way.
 
@@ -30,7 +30,7 @@ Not listed are the allowances, of 2 to 30 s, for bulletins and messages that are
 // numberComment divides the comment of a number into its name, what it decides, and its reason.
 var numberComment = regexp.MustCompile(`^(\w+) (?:is )?(.+)\. ((?:Measured|Derived|Chosen)\b.*)\.$`)
 
-// TestTableOfNumbers checks that each number has a reason, and that docs/policy.md lists them all.
+// TestTableOfNumbers checks that each number has a reason, and that DESIGN.md lists them all.
 func TestTableOfNumbers(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "numbers.go", nil, parser.ParseComments)
 	if err != nil {
@@ -54,7 +54,7 @@ func TestTableOfNumbers(t *testing.T) {
 		}
 	}
 
-	golden.Check(t, "../../docs/policy.md", page.String())
+	golden.Check(t, "DESIGN.md", page.String())
 }
 
 func commentInOneLine(c *ast.CommentGroup) string { return strings.Join(strings.Fields(c.Text()), " ") }

@@ -257,7 +257,7 @@ func (d *desk) ask(t *testing.T, b *block, handler http.Handler, path string) {
 	flag := " --agent " + agent.URL + path
 	subcommand := regexp.MustCompile(`^quorumwatch \w+`)
 	d.run(t, b, func(command string) string {
-		return subcommand.ReplaceAllString(strings.TrimSuffix(command, " --agent localhost"), "${0}"+flag)
+		return subcommand.ReplaceAllString(command, "${0}"+flag)
 	})
 
 	d.printed[b] = strings.NewReplacer(flag, "", agent.URL+path, "http://127.0.0.1:8412").Replace(d.printed[b])

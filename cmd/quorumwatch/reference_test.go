@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,103 +14,83 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
 
-const flagsIntroduction = "# Flags\n\n" +
-	"This page is generated from the program. `quorumwatch COMMAND --help` and `man quorumwatch-COMMAND` have the same flags, with examples.\n" +
-	"[Commands](commands.md) has the exit statuses. Two groups of flags are left out here:\n\n" +
-	"- Each command with `--agent` has [the flags for a login](remote.md#the-login).\n" +
-	"- `agent`, `config check` and `config show` have flags for [the settings](../examples/quorumwatch.yaml), such as `--probe-interval` for `probe.interval`.\n"
-
-// TestFlagReference checks docs/flags.md against the commands; -update rewrites it.
+// TestFlagReference checks the table of commands and flags in docs/commands.md; -update rewrites it.
 func TestFlagReference(t *testing.T) {
+	const file, begin, end = "../../docs/commands.md", "<!-- commands -->\n", "<!-- end -->\n"
+
+	page, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, rest, found := strings.Cut(string(page), begin)
+	_, after, ended := strings.Cut(rest, end)
+	if !found || !ended {
+		t.Fatalf("%s: no table between %q and %q", file, begin, end)
+	}
+
 	login, err := os.ReadFile("../../docs/remote.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	var page strings.Builder
-	page.WriteString(flagsIntroduction)
-
-	firstIn := map[flagRow]string{}
-	var describe func(*cobra.Command)
-	describe = func(parent *cobra.Command) {
-		for _, cmd := range parent.Commands() {
-			if !cmd.IsAvailableCommand() {
-				continue
-			}
-			if rows := flagRows(cmd, string(login)); len(rows) > 0 {
-				name := strings.TrimPrefix(cmd.CommandPath(), "quorumwatch ")
-				fmt.Fprintf(&page, "\n## %s\n\n%s\n%s", name, cmd.Short, flagSection(name, rows, firstIn))
-			}
-			describe(cmd)
-		}
-	}
-	describe(newRootCommand(&process{}))
-
-	golden.Check(t, "../../docs/flags.md", page.String())
+	table := "| command | flags |\n|---|---|\n" + commandRows(newRootCommand(&process{}), before+string(login))
+	golden.Check(t, file, before+begin+table+end+after)
 }
 
-// flagRow describes one flag.
-type flagRow struct{ name, value, meaning string }
+// commandRows returns the rows for all commands below parent. Neighbours with the same flags share a row.
+func commandRows(parent *cobra.Command, described string) string {
+	var rows strings.Builder
+	var names, flags []string
 
-// flagSection returns the table of a command's flags. For a flag that an earlier command has with the same meaning, it
-// links to that command. firstIn has the command that describes each row, and gets the new ones.
-func flagSection(command string, rows []flagRow, firstIn map[flagRow]string) string {
-	var table, section strings.Builder
-	var earlier []string
-	shared := map[string][]string{}
+	flush := func() {
+		if len(flags) > 0 {
+			fmt.Fprintf(&rows, "| %s | %s |\n", strings.Join(names, ", "), strings.Join(flags, " "))
+		}
+		names, flags = nil, nil
+	}
 
-	for _, row := range rows {
-		first, described := firstIn[row]
-		if !described {
-			firstIn[row] = command
-			fmt.Fprintf(&table, "| `%s` | %s |\n", strings.TrimSpace("--"+row.name+" "+row.value), row.meaning)
+	for _, cmd := range parent.Commands() {
+		if !cmd.IsAvailableCommand() {
 			continue
 		}
 
-		if shared[first] == nil {
-			earlier = append(earlier, first)
+		if own := ownFlags(cmd, described); !slices.Equal(own, flags) {
+			flush()
+			flags = own
 		}
-		shared[first] = append(shared[first], "`--"+row.name+"`")
-	}
+		names = append(names, "`"+strings.TrimPrefix(cmd.CommandPath(), "quorumwatch ")+"`")
 
-	if table.Len() > 0 {
-		section.WriteString("\n| flag | meaning |\n|---|---|\n" + table.String())
+		if cmd.HasAvailableSubCommands() {
+			flush()
+			rows.WriteString(commandRows(cmd, described))
+		}
 	}
-	if len(earlier) > 0 {
-		section.WriteString("\n")
-	}
-	for _, first := range earlier {
-		fmt.Fprintf(&section, "As in [%s](#%s): %s.\n", first, strings.ReplaceAll(first, " ", "-"), strings.Join(shared[first], ", "))
-	}
+	flush()
 
-	return section.String()
+	return rows.String()
 }
 
-// flagRows returns a row of a table for each flag of a command, apart from settings and those on the page about the login.
-func flagRows(cmd *cobra.Command, login string) []flagRow {
-	var rows []flagRow
-	asText := strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;", "\n", " ")
-
+// ownFlags returns the flags of a command, apart from settings and from those that have a row in the text described.
+func ownFlags(cmd *cobra.Command, described string) []string {
 	settings := pflag.NewFlagSet("settings", pflag.ContinueOnError)
 	config.RegisterFlags(settings)
 
+	var firstCells string
+	for line := range strings.Lines(described) {
+		if row, ok := strings.CutPrefix(line, "| `--"); ok {
+			cell, _, _ := strings.Cut(row, " | ")
+			firstCells += "`--" + cell
+		}
+	}
+
+	var flags []string
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		setting := settings.Lookup(f.Name)
+		name, setting := "`--"+f.Name+"`", settings.Lookup(f.Name)
 		isSetting := setting != nil && setting.Usage == f.Usage
-		isLogin := strings.HasPrefix(f.Name, "agent-") && strings.Contains(login, "`--"+f.Name+"`")
-		if f.Hidden || isSetting || isLogin {
-			return
+		if !f.Hidden && !isSetting && !strings.Contains(firstCells, name) {
+			flags = append(flags, name)
 		}
-
-		value, meaning := pflag.UnquoteUsage(f)
-		switch f.DefValue {
-		case "", "false", "0", "0s", "[]":
-		default:
-			meaning += " (default: " + strings.Trim(f.DefValue, "[]") + ")"
-		}
-
-		rows = append(rows, flagRow{name: f.Name, value: value, meaning: asText.Replace(meaning)})
 	})
 
-	return rows
+	return flags
 }

@@ -23,11 +23,14 @@ func TestDocumented(t *testing.T) {
 	if !found || !ended {
 		t.Fatalf("%s: no table between %q and %q", file, begin, end)
 	}
-	table := "| name | labels | meaning |\n|---|---|---|\n" + strings.Join(rows(t), "")
+	table := "| metric | meaning |\n|---|---|\n" + strings.Join(rows(t), "")
 	golden.Check(t, file, before+begin+table+end+after)
 }
 
 var described = regexp.MustCompile(`^\t\w+ += (\w+)\("(\w+)", "(.*?)"((?:, "\w+")*)\)$`)
+
+// asMeaning makes a cell of a metric's help. The page says once that unknown values have no series.
+var asMeaning = strings.NewReplacer("|", `\|`, "; absent if unknown.", ".")
 
 // rows returns a row of the table for each metric that names.go describes.
 func rows(t *testing.T) []string {
@@ -51,8 +54,10 @@ func rows(t *testing.T) []string {
 		case "haDesc":
 			name = "ha_cluster_corosync_" + m[2]
 		}
-		labels = strings.ReplaceAll(strings.TrimPrefix(labels, ", "), `"`, "")
-		out = append(out, fmt.Sprintf("| `%s` | %s | %s |\n", name, labels, strings.ReplaceAll(m[3], "|", `\|`)))
+		if labels != "" {
+			name += "{" + strings.NewReplacer(`"`, "", " ", "").Replace(strings.TrimPrefix(labels, ", ")) + "}"
+		}
+		out = append(out, fmt.Sprintf("| `%s` | %s |\n", name, asMeaning.Replace(m[3])))
 	}
 	slices.Sort(out)
 	return out
