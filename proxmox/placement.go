@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
-// Placement is all that decides where HA takes the guests of a node that stops. docs/report-schema.md describes it.
+// Placement is all that decides where HA takes the guests of a node that stops. placement/DESIGN.md describes it.
 type Placement = placement.Cluster
 
 // GuestGroup is the guests of one node that may run, and could start on the same other nodes for the same reason.

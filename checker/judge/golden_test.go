@@ -131,16 +131,14 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestSchemaDocumented checks that docs/report-schema.md has every field of a Report.
+// TestSchemaDocumented checks that docs/report-schema.md, or a design that it links to, has every field of a Report.
 func TestSchemaDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/report-schema.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	sections := map[string]string{}
-	for text := range strings.SplitSeq(string(doc), "\n## ") {
-		title, body, _ := strings.Cut(text, "\n")
-		sections[title] = body
+	for _, file := range []string{"docs/report-schema.md", "checker/risk/DESIGN.md", "proxmox/placement/DESIGN.md"} {
+		for text := range strings.SplitSeq(readText(t, "../../"+file), "\n## ") {
+			title, body, _ := strings.Cut(text, "\n")
+			sections[title] = body
+		}
 	}
 	// These sections have the name of a JSON key.
 	keys := map[string]string{"ClusterStatus": "Standing", "PersistentFault": "Line", "Assessment": "Verdict"}

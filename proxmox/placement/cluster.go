@@ -9,7 +9,7 @@ package placement
 
 import "slices"
 
-// Cluster is all that decides where guests go. docs/report-schema.md describes its JSON.
+// Cluster is all that decides where guests go. DESIGN.md describes its JSON.
 type Cluster struct {
 	Policy Policy `json:"shutdown_policy"`
 
