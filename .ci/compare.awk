@@ -51,6 +51,16 @@ END {
     large("us per probe", "cpu-us/probe")
     large("peak MiB", "peak-MiB")
 
+    bare = median("SmallCluster", "bare-cpu-%")
+    if (bare) {
+        printf "\n%-42s %9s %9s   %s\n", "3 nodes, 2 links", "% of core", "of bare", "all rounds"
+        split("today bare fping", programs, " ")
+        for (i = 1; i <= 3; i++) {
+            cost = median("SmallCluster", programs[i] "-cpu-%")
+            printf "%-42s %9.2f %7.0f %%  %s\n", programs[i], cost, 100 * cost / bare, figures["SmallCluster", programs[i] "-cpu-%"]
+        }
+    }
+
     fping = median("AgentMesh/fping", "cpu-us/probe")
     if (fping) {
         printf "\n%-42s %9s %9s   %s\n", "93 paths", "us/probe", "of fping", "all rounds"

@@ -40,7 +40,7 @@ var (
 	votes         = desc("votes", "Votes; type expected, highest_expected, total, needed or spare (may still be lost).", "type")
 	spareNodes    = desc("spare_nodes", "Number of nodes that may still be lost at once, regardless of which.")
 	standing      = desc("standing", "1 for the present state of the standing, 0 for the others; state safe, recovering, at-risk, not-safe or unknown.", "state")
-	mayFail       = desc("next_failure_tolerated", "Whether the other members would keep quorum if this failed next; kind node, site, link, line, port or device; absent if unknown.", "kind", "name")
+	mayFail       = desc("next_failure_tolerated", "Whether the other members would keep quorum if this failed next; kind node, site, link, line, port, switch or device; absent if unknown.", "kind", "name")
 	costsMore     = desc("next_failure_worse", "Whether this failure would cost more now than in the healthy cluster.", "kind", "name")
 	reserveHolds  = desc("reserve_sufficient", "Whether HA could restart all its guests elsewhere if this node or site failed; absent if unknown, or if it has none.", "kind", "name")
 	reserveNeeded = desc("reserve_needed_bytes", "Memory of the guests that HA would restart if this node or site failed; absent if unknown.", "kind", "name")
