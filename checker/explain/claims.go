@@ -54,7 +54,7 @@ func (l *Logs) survived(n *node, f *fault) bool {
 	lockLost := slices.ContainsFunc(n.between(f.from, until), (*sign).lostOwnLock) && !n.has(f.from, until, logs.LockAcquired)
 	fenced := slices.ContainsFunc(l.signs(f.from, until.Add(quietPeriod), logs.FencePlanned, logs.FenceResult),
 		func(s *sign) bool { return l.byName(s.Value("target")) == n })
-	booted := n.endIn(f.from, until) != nil || n.has(f.from, safe, logs.WatchdogOpened, logs.WatchdogLast)
+	booted := n.endIn(f.from, until) != nil || n.has(f.from, until, journalStarts) || n.has(f.from, safe, logs.WatchdogOpened, logs.WatchdogLast)
 	mayBeReset := warned || lockLost || fenced || booted
 	return !mayBeReset && n.ranThrough(f.from.Add(noticedWithin), safe)
 }

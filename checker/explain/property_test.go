@@ -234,6 +234,8 @@ var alarm = regexp.MustCompile(`watchdog expired|did not stop watchdog|lost quor
 var partsOf = map[explain.Cause][]explain.Cause{
 	explain.CauseDiskFull: {explain.CausePmxcfsCrash},
 	explain.CauseSyncHang: {explain.CauseConfigVersion},
+
+	explain.CauseAdminShutdown: {explain.CauseQuorumDevice}, // corosync-qdevice logs an error when it is stopped.
 }
 
 // TestDeletions: without some lines or nodes the answer may be less certain. It is never certain of a cause that the whole
