@@ -44,11 +44,11 @@ const (
 	DiagnosisLastPort    Diagnosis = "last-port"     // a bond that carries all links of a node has one port left
 	DiagnosisForecast    Diagnosis = "forecast"      // the network is expected to cost the token, and no place is known for that
 	DiagnosisReturning   Diagnosis = "returning"     // faults come and go: the cluster is unstable
+	DiagnosisEased       Diagnosis = "eased"         // an incident is in its calm period, but some fault goes on
 )
 
 // The diagnoses of a cluster that is recovering, or safe.
 const (
-	DiagnosisEnded Diagnosis = "ended" // a fault has ended, and its incident is in its calm period
-	DiagnosisEased Diagnosis = "eased" // the critical part of a fault has ended, and its incident is still critical
+	DiagnosisEnded Diagnosis = "ended" // all faults have ended, and an incident is in its calm period
 	DiagnosisSafe  Diagnosis = "safe"
 )

@@ -87,7 +87,7 @@ type Safety = format.Enum[safetyWords]
 const (
 	SafetyUnknown Safety = iota // data that decides is missing
 	Safe                        // none of the others
-	Recovering                  // a fault, or its critical part, has ended, and its incident is in its calm period
+	Recovering                  // all faults have ended, and an incident is in its calm period
 	AtRisk                      // a fault makes the next failure cost more, or a token loss is expected soon
 	NotSafe                     // a node has lost quorum, or is about to lose it or to reset
 )
@@ -118,7 +118,7 @@ const (
 	ReasonDevice      ReasonCode = "device"       // AtRisk: a member has lost the quorum device, or its path to it is failing
 	ReasonHA          ReasonCode = "ha"           // AtRisk: HA stays disarmed, or its manager or an LRM does not work, or a disk or a storage that it needs
 
-	ReasonCalm ReasonCode = "calm" // Recovering
+	ReasonCalm ReasonCode = "calm" // Recovering, or AtRisk if a fault goes on: an incident is in its calm period
 	ReasonNone ReasonCode = "none" // Safe
 
 	ReasonNoCorosync ReasonCode = "no-corosync" // SafetyUnknown: the local Corosync does not answer

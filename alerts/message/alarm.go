@@ -11,15 +11,13 @@ import (
 
 // cleared adds the facts of an all-clear: what the fault was, what is left to do, and what it has cost.
 func (m *Message) cleared(n alerts.Notification, i *checker.Incident, full bool) {
-	// A queue, or the fault of one link, may outlast its alarm.
-	work := incident.AsksForWork(i.Instruction)
-	fault, goesOn := i.Fault.Past, i.Queue.Full() || work && i.Place.Link != incident.AllLinks
-	if goesOn {
+	fault := i.Fault.Past
+	if outlasts(i) {
 		fault = i.Fault.Text
 	}
 	m.add("Fault", "%s", fault)
 
-	if goesOn && work {
+	if outlasts(i) && incident.AsksForWork(i.Instruction) {
 		m.add("Next", "%s", i.Advice)
 	}
 
@@ -31,7 +29,25 @@ func (m *Message) cleared(n alerts.Notification, i *checker.Incident, full bool)
 			m.add("Result", "%s", r.Outcome())
 		}
 	}
-	m.add("Alert", "it stays open until the fault has stayed away for %s", format.Rough(i.Calm.Duration()))
+	m.add("Incident", "it stays open until the fault has stayed away for %s", format.Rough(i.Calm.Duration()))
+}
+
+// outlasts reports whether a fault goes on after its alarm, as a queue or the fault of one link may.
+func outlasts(i *checker.Incident) bool {
+	return i.Queue.Full() || incident.AsksForWork(i.Instruction) && i.Place.Link != incident.AllLinks
+}
+
+// clearTag returns the first word of an all-clear. It is "recovering" only if the message names no fault that goes on.
+func clearTag(n alerts.Notification, i *checker.Incident) string {
+	var others Message
+	others.stillBroken(n, i)
+	others.cause(n, i)
+
+	if outlasts(i) || len(others.Facts) > 0 {
+		return "better"
+	}
+
+	return "recovering"
 }
 
 // since adds when the fault began, and whether it has come back.
@@ -45,7 +61,7 @@ func (m *Message) since(n alerts.Notification, i *checker.Incident) {
 
 	switch first := clock(from, n.At); {
 	case i.Verdict.Expected(n.At):
-		m.add("Again", "it first came at %s. The alert stays open until the fault has stayed away for %s",
+		m.add("Again", "it first came at %s. The incident stays open until the fault has stayed away for %s",
 			clock(i.Verdict.Recurrence.First, n.At), format.Rough(i.Calm.Duration()))
 	case began.After(from):
 		m.add("Again", "it first came at %s", first)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/alertstest"
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -14,8 +15,8 @@ import (
 // TestAllClearBesideQueue checks that an all-clear does not call a queue over that is still full.
 func TestAllClearBesideQueue(t *testing.T) {
 	for wait, want := range map[time.Duration]string{
-		0:           "Fault: the line was full\nAlert: ",
-		time.Second: "Fault: the line is full\nNext: stop what fills it\nAlert: ",
+		0:           "Fault: the line was full\nIncident: ",
+		time.Second: "Fault: the line is full\nNext: stop what fills it\nIncident: ",
 	} {
 		n := alertstest.Firing()
 		n.Reason = alerts.Update
@@ -26,8 +27,25 @@ func TestAllClearBesideQueue(t *testing.T) {
 		i.Fault = incident.Fault{Text: format.TextOf("the line is full"), Past: format.TextOf("the line was full")}
 		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionRepair}, format.TextOf("stop what fills it")
 
-		if text := New(n, false).Text(); !strings.Contains(text, want) {
+		m := New(n, false)
+		if text := m.Text(); !strings.Contains(text, want) {
 			t.Errorf("with a wait of %v the all-clear lacks %q:\n%s", wait, want, text)
+		}
+		if strings.HasPrefix(m.Subject, "[recovering]") != (wait == 0) {
+			t.Errorf("with a wait of %v the subject is %q", wait, m.Subject)
+		}
+	}
+}
+
+// TestVotesBesideFence checks that a message about a fence does not reassure with votes of which none is missing.
+func TestVotesBesideFence(t *testing.T) {
+	for total, want := range map[int]bool{5: false, 3: true} {
+		n := alertstest.Firing()
+		n.Incident.Kind, n.Report.Outcome = incident.KindHALink, nil
+		n.Report.Quorum = checker.Quorum{Known: true, Quorate: true, Total: total, Expected: 5, Needed: 3}
+
+		if text := New(n, false).Text(); strings.Contains(text, "Votes: ") != want {
+			t.Errorf("with %d of 5 votes the message is:\n%s", total, text)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (m *Message) open(n alerts.Notification, i *checker.Incident, full bool) {
 	}
 	m.add("Evidence", "%s", i.Reason)
 	if !summarized || r.Outcome == nil || decided(r.Outcome) { // Until then Corosync counts the votes that it is losing.
-		m.votes(r)
+		m.votes(r, i)
 	}
 	m.since(n, i)
 
@@ -256,7 +256,7 @@ func subject(n alerts.Notification, i *checker.Incident) string {
 		state = "over"
 	}
 	if n.Clear() {
-		state = "recovering"
+		state = clearTag(n, i)
 	}
 	cluster := ""
 	if n.Report != nil {
@@ -292,11 +292,13 @@ func (m *Message) guests(t *checker.ResetCost) {
 	m.add("Guests", "%s", format.AndMore(t.Names, t.Guests-len(t.Names)))
 }
 
-func (m *Message) votes(r *checker.Report) {
-	if !r.Quorum.Known {
+// votes adds the votes. It leaves them out if none is missing and nodes are fenced all the same, because they would reassure.
+func (m *Message) votes(r *checker.Report, i *checker.Incident) {
+	q := r.Quorum
+	aboutFence := len(i.Resets) > 0 || i.Kind == incident.KindHALink || !i.Effect(incident.EffectMayFence).IsZero()
+	if !q.Known || aboutFence && q.Quorate && q.Total >= q.Expected {
 		return
 	}
-	q := r.Quorum
 	text := fmt.Sprintf("%d of %d, %d needed", q.Total, q.Expected, q.Needed)
 	switch {
 	case !q.Quorate:
@@ -310,9 +312,9 @@ func (m *Message) votes(r *checker.Report) {
 // spare says how many votes the cluster can lose.
 func spare(votes int) string {
 	if votes == 0 {
-		return "No spare vote"
+		return "Quorum ends if one more is lost"
 	}
-	return format.Count(votes, "spare vote")
+	return "Quorum survives the loss of " + format.Count(votes, "vote")
 }
 
 func (m *Message) reporter(n alerts.Notification) {

@@ -49,7 +49,7 @@ func (m *Message) fenced(n alerts.Notification, i *checker.Incident, full bool) 
 
 	m.add("Fault", "%s", i.Fault.Text)
 	m.fences(n, full)
-	m.votes(n.Report)
+	m.votes(n.Report, i)
 	m.since(n, i)
 }
 

@@ -29,7 +29,7 @@ var corosyncCauses = []*cause{
 		why:     []string{"A node without Corosync has no quorum, and systemd does not start Corosync again by itself."},
 		reasons: (*Logs).crashReasons,
 		unknown: []string{"where in the program it crashed (coredumpctl info corosync may show it), and the version of libknet"},
-		advice:  []string{"install the updates, among them those of corosync and libknet1", "set an alert on corosync.service"},
+		advice:  []string{"install the updates, among them those of corosync and libknet1", "let your monitoring watch corosync.service"},
 	},
 	{
 		name: CauseConfigVersion, confidence: Certain, kinds: []logs.Kind{logs.ConfigVersion},

@@ -96,7 +96,7 @@ var hostCauses = []*cause{
 		what:    "{nodes} stalled{stall} and then continued.",
 		reasons: (*Logs).stallReasons,
 		unknown: []string{"why {nodes} stalled: overload, swapping, firmware, a paused or migrated virtual machine"},
-		advice:  []string{"check {nodes} at {at} for high load, lack of memory and slow disks, and its hypervisor if it is a virtual machine; raising the token timeout, as Corosync's message suggests, only hides the problem"},
+		advice:  []string{"check {nodes} at {at} for high load, lack of memory and slow disks, and its hypervisor if it is a virtual machine; raising the token timeout, as Corosync's message suggests, only hides the fault"},
 	},
 	starved,
 	{

@@ -26,7 +26,7 @@ var proxmoxCauses = []*cause{
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
 		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
 		unknown: []string{"what filled the disk"},
-		advice:  []string{"free space on / (df -h /, journalctl --disk-usage; on ZFS: zfs list -o space), then systemctl restart pve-cluster", "set an alert for disks that are 80 % full"},
+		advice:  []string{"free space on / (df -h /, journalctl --disk-usage; on ZFS: zfs list -o space), then systemctl restart pve-cluster", "let your monitoring warn of disks that are 80 % full"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.WatchdogAbandoned}, local: true, provesReset: true, ofHost: true,

@@ -29,7 +29,7 @@ func (s *State) keepLasting(e *Evidence, i *Incident) bool {
 	fault := *i
 	if goesOn && i.Severity == OK {
 		fault.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool { return x.Kind == EventSeverity && x.At.Equal(e.Now) })
-		fault.note(e.Now, EventOutlasts, "the alert has ended, but not the fault")
+		fault.note(e.Now, EventOutlasts, "no more messages are sent about it, but the fault has not ended")
 	}
 
 	others := slices.Clone(s.Lasting)

@@ -150,7 +150,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 		i.Evidence = maps.Clone(i.Evidence)
 		if passed > stalled {
 			i.skip(passed)
-			i.note(e.Now, EventUnmeasured, "nothing was measured for "+format.Rough(passed))
+			i.note(e.Now, EventUnmeasured, "this agent did not run for "+format.Rough(passed)+", as when its node reboots, and measured nothing")
 		}
 		next.rest(e.Now, &i)
 		if i.shown() || !i.resting || i.Unusual != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // TestNotSafeBesideCritical checks a node that comes back on two of its three links. The third one costs nothing, but
-// the cluster is not called safe before the incident has stopped being critical.
+// the cluster is not called safe before the incident has stopped being critical, and not recovering while that link is down.
 func TestNotSafeBesideCritical(t *testing.T) {
 	s := newScene(t, time.Second, 3, "a1", "a2", "a3")
 	s.run(5 * time.Second)
@@ -18,19 +18,19 @@ func TestNotSafeBesideCritical(t *testing.T) {
 	s.run(5 * time.Second)
 	s.heal("a3", 0, 1)
 
-	recovering := ""
+	eased := ""
 	for s.last.Severity == checker.Critical && s.now < 30*time.Minute {
 		switch standing := s.last.Standing; standing.State {
-		case checker.Safe:
-			t.Fatalf("at %v: Safe beside %s", s.now, s.last.Incidents[0].Title)
-		case checker.Recovering:
-			recovering = standing.Reason.String() + ": " + standing.Detail.String()
+		case checker.Safe, checker.Recovering:
+			t.Fatalf("at %v: %v beside %s", s.now, standing.State, s.last.Incidents[0].Title)
+		case checker.AtRisk:
+			eased = standing.Reason.String() + ": " + standing.Detail.String()
 		}
 		s.run(time.Second)
 	}
 
-	if !strings.Contains(recovering, "link 2") {
-		t.Errorf("while recovering it said %q, want the link that is still down", recovering)
+	if !strings.Contains(eased, "link 2") {
+		t.Errorf("in the calm period it said %q, want the link that is still down", eased)
 	}
 	if state := s.last.Standing.State; state != checker.Safe {
 		t.Errorf("%v after the calm period, want Safe\n%s", state, s.log())

@@ -212,7 +212,7 @@ func riskySituations() []situation {
 			change(s, func(in *checker.Input) { in.Forecast = forecastScene(in.Now) })
 			s.stride(185 * time.Second)
 		}},
-		{checker.DiagnosisReturning, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionRepair, "unstable: 3 alarms", func(s *scene) {
+		{checker.DiagnosisReturning, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionRepair, "unstable: it was split, or close to a split or a fence, 3 times", func(s *scene) {
 			for range 3 {
 				s.cutSite()
 				s.stride(5 * time.Second)
@@ -223,7 +223,7 @@ func riskySituations() []situation {
 		{checker.DiagnosisEnded, checker.Recovering, checker.ReasonCalm, incident.ActionFindCause, "The fault ended", func(s *scene) {
 			fail(s, 10*time.Second)
 		}},
-		{checker.DiagnosisEased, checker.Recovering, checker.ReasonCalm, incident.ActionFindCause, "The worst of the fault ended", func(s *scene) {
+		{checker.DiagnosisEased, checker.AtRisk, checker.ReasonCalm, incident.ActionFindCause, "The worst is over, but link 2", func(s *scene) {
 			*s = *newScene(s.t, time.Second, 3, "a1", "a2", "a3")
 			s.stride(5 * time.Second)
 			s.cut("a3")

@@ -55,11 +55,11 @@ func TestLowMargin(t *testing.T) {
 		title []string
 	}{
 		{"idle", 0.2, 0.25, margin.Window{}, checker.OK, nil},
-		{"a failover", 0.9, 0.97, hop(margin.Window{Near: 0.9, Spells: 1}), checker.Info, []string{"within 10", "a3 to b1 on link 0"}},
+		{"a failover", 0.9, 0.97, hop(margin.Window{Near: 0.9, Spells: 1}), checker.Info, []string{"for up to 2.70 s", "a3 to b1 on link 0"}},
 		{"one outage in which most rings lost the token", 1.2, 2, hop(margin.Window{Near: 1, Spells: 1, Losses: 0.8, LossShare: 0.8}), checker.Info, nil},
 		{"3 % on one of two links", 0.96, 0.97, hop(margin.Window{Near: 1.4, Spells: 3}), checker.Info, nil},
 		{"one ring of eight lost it, in the second spell", 0.7, 1.2, hop(margin.Window{Near: 0.3, Spells: 2, Losses: 0.125, LossShare: 0.125}), checker.Warning,
-			[]string{"1 of 8 virtual rings", "a3 to b1 on link 0"}},
+			[]string{"1 of 8 runs of the model", "a3 to b1 on link 0"}},
 		{"near it again and again", 0.96, 0.97, hop(margin.Window{Near: 1.5, Spells: 4}), checker.Warning, nil},
 		{"really lost, once", 0.96, 0.97, hop(margin.Window{Near: 0.5, Spells: 1, TokenLosses: 1}), checker.Info, []string{"lost the token once"}},
 		{"really lost, with no cause on the paths", 0.2, 0.2, margin.Window{TokenLosses: 4}, checker.Info, []string{"lost the token 4 times"}},
@@ -124,10 +124,10 @@ func TestMarginInCut(t *testing.T) {
 func TestMarginFalling(t *testing.T) {
 	s := newScene(t, 3*time.Second, 2, stretched...)
 	m := withMargin(s, share(0.7), share(0.7), margin.Window{})
-	m.Trend = &margin.Trend{Before: 0.8, Now: 0.35, Falling: true}
+	m.Trend = &margin.Trend{Before: 0.8, Now: 0.35, Falling: true, GapBefore: 600 * time.Millisecond, GapNow: 1950 * time.Millisecond}
 	s.run(5 * time.Second)
 	f, ok := s.finding("margin-falling:ring")
-	if !ok || f.Severity != checker.Info || !strings.Contains(f.Title.String(), "from 80 % to 35 %") {
+	if !ok || f.Severity != checker.Info || !strings.Contains(f.Title.String(), "from 600 ms to 1.95 s") {
 		t.Errorf("%v %+v", ok, f)
 	}
 	if tr := s.last.Margin.Trend; tr == nil || !tr.Falling {

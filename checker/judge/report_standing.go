@@ -80,8 +80,10 @@ func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCo
 		return checker.AtRisk, checker.ReasonHA
 	case checker.DiagnosisLastPort:
 		return checker.AtRisk, checker.ReasonNextFailure
+	case checker.DiagnosisEased:
+		return checker.AtRisk, checker.ReasonCalm
 
-	case checker.DiagnosisEnded, checker.DiagnosisEased:
+	case checker.DiagnosisEnded:
 		return checker.Recovering, checker.ReasonCalm
 	}
 
@@ -103,6 +105,8 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 		named = s.threat
 	case checker.DiagnosisWorsening:
 		named = s.worsening
+	case checker.DiagnosisEased:
+		named = cmp.Or(s.eased, s.pending)
 	case checker.DiagnosisReturning:
 		named = s.unstable
 	case checker.DiagnosisHALink:
@@ -141,12 +145,12 @@ func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incide
 	case checker.DiagnosisOutage, checker.DiagnosisSplit, checker.DiagnosisCutComing:
 		return s.forMissingNodes(asked)
 
-	case checker.DiagnosisEnded, checker.DiagnosisEased:
-		if i != nil && s.hasEnded(i) && !i.Tolerated && !i.Traits().Condition { // The headline says that its fault has ended.
+	case checker.DiagnosisEnded:
+		if i != nil && !i.Traits().Condition { // The headline says that its fault has ended.
 			return incident.Instruction{Action: incident.ActionFindCause}
 		}
 		return asked
-	case checker.DiagnosisSafe:
+	case checker.DiagnosisSafe, checker.DiagnosisEased:
 		return asked
 	}
 

@@ -214,7 +214,7 @@ func networkRules() []ruleTest {
 			ws := windows(1200, 0)
 			ws[3].WorstGap = 700 * time.Millisecond
 			return ws
-		}), want: []string{"low-margin:b1 info"}, title: "700 ms in the last 10 min: the margin fell to 79 %"},
+		}), want: []string{"low-margin:b1 info"}, title: "700 ms in the last 10 min, and the token timeout is 3.38 s"},
 		{name: "the other link had none", links: 2, setup: withWindows(func() []stats.Window {
 			ws := windows(1200, 0)
 			ws[3].WorstGap = 700 * time.Millisecond
@@ -253,18 +253,18 @@ func hostRules() []ruleTest {
 	}
 	return []ruleTest{
 		{name: "short stall", edit: pause(200 * time.Millisecond), want: []string{"host-pause:a1 info"}},
-		{name: "long stall", edit: pause(1800 * time.Millisecond), want: []string{"host-pause:a1 warning"}, title: "1.80 s, which leaves a margin of 46 %"},
+		{name: "long stall", edit: pause(1800 * time.Millisecond), want: []string{"host-pause:a1 warning"}, title: "1.80 s, and the token timeout is 3.38 s"},
 		{name: "a stall and its reasons", edit: func(in *checker.Input, now time.Duration) {
 			pause(800*time.Millisecond)(in, now)
 			in.Counters = []counters.Counter{
 				{Links: counters.AllLinks, Name: "UdpRcvbufErrors", Value: 9}, {Links: counters.AllLinks, Owner: "programs", Name: "steal", Value: 812},
 				counters.Running("the backup of guest 104"),
 			}
-		}, want: []string{"host-pause:a1 info"}, title: "margin of 76 %; programs on a1 waited 812 ms for the hypervisor in the same 10 s: steal; the backup of guest 104 on a1 ran meanwhile"},
+		}, want: []string{"host-pause:a1 info"}, title: "the token timeout is 3.38 s; programs on a1 waited 812 ms for the hypervisor in the same 10 s: steal; the backup of guest 104 on a1 ran meanwhile"},
 		{name: "a stall that nothing explains", edit: func(in *checker.Input, now time.Duration) {
 			pause(800*time.Millisecond)(in, now)
 			in.Counters = []counters.Counter{{Links: counters.AllLinks, Owner: "programs", Name: "steal", Value: 90}}
-		}, want: []string{"host-pause:a1 info"}, title: "margin of 76 %"},
+		}, want: []string{"host-pause:a1 info"}, title: "the token timeout is 3.38 s"},
 		{name: "every scheduler is a little late", edit: pause(20 * time.Millisecond), want: []string{"!host-pause:a1"}},
 		{name: "an outage that this host slept through", edit: func(in *checker.Input, _ time.Duration) {
 			for i := range in.Paths {

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
@@ -80,9 +81,9 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisLastPort
 	case next.Status.State == checker.SafetyUnknown:
 		return checker.DiagnosisUnobserved
-	case s.eased != nil:
+	case s.eased != nil, s.ended != nil && s.faultRemains() && s.ended.Verdict.Level >= policy.Costly:
 		return checker.DiagnosisEased
-	case s.ended != nil:
+	case s.ended != nil && !s.faultRemains():
 		return checker.DiagnosisEnded
 	case s.forecast() != nil:
 		return checker.DiagnosisForecast
@@ -90,6 +91,9 @@ func (s *situation) diagnose() checker.Diagnosis {
 
 	return checker.DiagnosisSafe
 }
+
+// faultRemains reports whether a fault goes on that makes no failure cost more. A dead link may have no incident yet.
+func (s *situation) faultRemains() bool { return s.lasting != nil || len(s.Standing.Present.Down) > 0 }
 
 // tokenAtRisk names the situation in which a place is costly, or else on its way there.
 func (s *situation) tokenAtRisk() checker.Diagnosis {

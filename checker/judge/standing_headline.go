@@ -90,11 +90,11 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		return facts.Headline{Reason: s.unstable.Fault.Text}
 
 	case checker.DiagnosisEnded:
-		return s.endedHeadline()
+		return facts.HeadlineOf("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).So(remainingFaults(next))
 	case checker.DiagnosisForecast:
 		return facts.Headline{Reason: s.forecast().Title}
 	case checker.DiagnosisEased:
-		return facts.HeadlineOf("the worst of the fault ended %s ago", s.wholeAgo(s.eased.Paged)).So(remainingFaults(next))
+		return s.easedHeadline()
 	case checker.DiagnosisSafe:
 		return s.safeHeadline()
 	}
@@ -131,15 +131,23 @@ func (s *situation) safeHeadline() facts.Headline {
 	return h
 }
 
-// endedHeadline says that a level is about to fall. A fault that Corosync only tolerates has not ended, and a queue
-// that nobody measures may still be full.
-func (s *situation) endedHeadline() facts.Headline {
-	unmeasured := s.ended.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, s.ended)
-	if s.ended.Tolerated || unmeasured || facts.FaultLasts(s.Facts, s.ended) && s.ended.Cause.IsLossOrDelay() {
-		return facts.Headline{Reason: s.ended.Fault.Text, Detail: s.Standing.Status.Reason}
+// easedHeadline names the fault that goes on, and says why the cluster is not called safe yet.
+func (s *situation) easedHeadline() facts.Headline {
+	next := &s.Standing
+	waits := format.Textf("things are better, but it is too early to call the cluster safe; %s", next.Status.Reason)
+
+	switch i := cmp.Or(s.eased, s.ended); {
+	case i.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, i): // Nobody knows that it is better.
+		return facts.Headline{Reason: i.Fault.Text, Detail: next.Status.Reason}
+	case s.goesOn(i):
+		return facts.Headline{Reason: i.Fault.Text, Detail: waits}
+	case s.lasting != nil:
+		return facts.HeadlineOf("one fault has ended, but %s", s.lasting.Fault.Text).So(waits)
+	case len(next.Prospect.Faults) > 0:
+		return facts.HeadlineOf("the worst is over, but %s", strings.Join(next.Prospect.Faults, ", and ")).So(waits)
 	}
 
-	return facts.HeadlineOf("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).So(remainingFaults(&s.Standing))
+	return facts.HeadlineOf("the worst is over").So(waits)
 }
 
 // summing returns the headline that says in clauses who runs.

@@ -33,8 +33,9 @@ type situation struct {
 	threat    *checker.Incident // its place is costly or urgent, and its fault lasts or is expected back
 	worsening *checker.Incident // its round trips grow, or have yet to return to the usual
 	unstable  *checker.Incident // the cluster has had one alarm after another
-	eased     *checker.Incident // it is still urgent, but what is left of its fault costs only a spare
-	ended     *checker.Incident // the newest whose level has yet to fall
+	eased     *checker.Incident // its level has yet to fall, and its fault goes on in a milder form
+	ended     *checker.Incident // the newest whose level has yet to fall, and whose fault has ended
+	lasting   *checker.Incident // its fault goes on or is expected back, at a level that stays
 }
 
 // situationOf examines a Report that lacks only its Standing.
@@ -54,7 +55,7 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 
 	moment := incident.Moment{Now: f.Now, Divided: f.Split != nil, Resetting: s.counting != nil}
 	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
-		if i.Kind == incident.KindHADisarmed || i.Kind == incident.KindAgentAway { // Their steps repair no other fault.
+		if isLapse(i) { // Their steps repair no other fault.
 			continue
 		}
 		if s.first = i; incident.AsksForWork(i.Instruction) {
@@ -64,12 +65,15 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 	for k := range r.Incidents {
 		s.noteCourse(&r.Incidents[k])
 	}
+	if k := slices.IndexFunc(r.Noted, func(i checker.Incident) bool { return i.Tolerated }); k >= 0 {
+		s.lasting = cmp.Or(s.lasting, &r.Noted[k])
+	}
 	s.unsafe = s.unsafeReason()
 
 	return s
 }
 
-// noteCourse notes an incident that threatens the token, or whose fault has ended.
+// noteCourse notes an incident that threatens the token, or else whether its fault goes on.
 func (s *situation) noteCourse(i *checker.Incident) {
 	v := &i.Verdict
 	if i.Worsens() {
@@ -84,10 +88,28 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && !s.hasEnded(i):
 		s.eased = i
 	case v.Level == policy.Unusual && i.Unusual != nil: // It costs nothing.
+		s.lasting = cmp.Or(s.lasting, i)
+	case isLapse(i) && !s.hasEnded(i): // The headline has it in every state.
 	case condition && !s.hasEnded(i), v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
+		s.lasting = cmp.Or(s.lasting, i)
+	case s.goesOn(i):
+		s.eased = cmp.Or(s.eased, i)
 	case s.ended == nil || i.Warned.After(s.ended.Warned):
 		s.ended = i
 	}
+}
+
+// isLapse reports whether an incident is about missing protection, and not about a fault of the cluster.
+func isLapse(i *checker.Incident) bool {
+	return i.Kind == incident.KindHADisarmed || i.Kind == incident.KindAgentAway
+}
+
+// goesOn reports whether the words of an incident say that its fault lasts. A fault that Corosync only tolerates has not
+// ended, and a queue that nobody measures may still be full.
+func (s *situation) goesOn(i *checker.Incident) bool {
+	unmeasured := i.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, i)
+
+	return i.Tolerated || unmeasured || !s.hasEnded(i) && !describe.IsOver(s.Facts, i)
 }
 
 // stillLoses reports whether a costly place goes on losing packets while no estimate of its cost is at hand. Only new timers,

@@ -102,7 +102,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 		a.Reason = "Ceph does not allow it, whatever Corosync's quorum does."
 	case s.report != nil && s.report.Standing.Ground == checker.ReasonTokenLoss:
 		a.Verdict = No
-		a.Reason = "The margin is at risk, and a token loss is expected soon: " + s.report.Standing.Reason.String() + "."
+		a.Reason = "A token loss is expected soon: " + s.report.Standing.Reason.String() + "."
 	case s.forbidden(action) != "":
 		a.Verdict, a.Reason = No, s.forbidden(action)
 	case !cost.Harmless():

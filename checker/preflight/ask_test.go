@@ -154,7 +154,7 @@ func TestAsk(t *testing.T) {
 			"a cut", both(down, func(r *report) { r.Standing.Next, r.Standing.State = nil, checker.NotSafe }),
 			stop("a1"), No, "Repair first: link 0 (down",
 		},
-		{"a low margin", func(r *report) { r.Margin.TenMin = 0.25 }, stop("a1"), Conditional, "fell to 25 %"},
+		{"a low margin", func(r *report) { r.Margin.TenMin = 0.25 }, stop("a1"), Conditional, "(margin 25 %). That leaves too little"},
 		{"no margin", func(r *report) { r.Margin.Known = false }, stop("a1"), Conditional, "not known yet"},
 		{"recovering", func(r *report) { r.Standing.State = checker.Recovering }, stop("a1"), Conditional, "Recovering"},
 		{"token loss", func(r *report) { r.Standing.Ground = checker.ReasonTokenLoss }, stop("a1"), No, "token loss"},

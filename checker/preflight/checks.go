@@ -27,7 +27,7 @@ func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) 
 	all := []Check{nodes, s.checkLinks(), cmp.Or(device, s.checkDevice(action))}
 
 	if s.report == nil {
-		text := "No agent answers. Packet loss, the margin, ports, watchdogs and guests were not seen."
+		text := "No agent answers. Packet loss, waits for the token, ports, watchdogs and guests were not seen."
 		all = append(all, Check{"agent", Condition, text})
 	} else {
 		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
@@ -195,18 +195,19 @@ func (s *State) checkDeviceGuest(action whatif.Action) (Check, error) {
 
 func (s *State) checkMargin() Check {
 	m := &s.report.Margin
-	percent := format.Margin(m.TenMin)
+	waited := fmt.Sprintf("In the last 10 min the token was away for up to %s, and its timeout is %s (margin %s).",
+		format.Time(m.WorstGap.Duration()), format.Time(s.report.Timeouts.Token.Duration()), format.Margin(m.TenMin))
 
 	switch {
 	case !m.Known:
-		return Check{"margin", Condition, "The margin is not known yet."}
+		return Check{"margin", Condition, "It is not known yet how long the token stays away."}
 	case m.TenMin < lowMargin && m.Now >= lowMargin && s.justRecovered():
-		return Check{"margin", Note, fmt.Sprintf("The margin fell to %s in the last 10 min, in which a fault was repaired.", percent)}
+		return Check{"margin", Note, waited + " A fault was repaired in that time."}
 	case m.TenMin < lowMargin:
-		return Check{"margin", Condition, fmt.Sprintf("The margin fell to %s in the last 10 min.", percent)}
+		return Check{"margin", Condition, waited + " That leaves too little."}
 	}
 
-	return Check{"margin", Fine, fmt.Sprintf("The lowest margin measured in the last 10 min was %s.", percent)}
+	return Check{"margin", Fine, waited}
 }
 
 // justRecovered reports whether the last ten minutes had a cut or a critical fault that is repaired, and all incidents have ended.

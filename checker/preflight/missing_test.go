@@ -227,7 +227,7 @@ var reportInputs = []struct {
 	{"a current report", func(r *checker.Report) { r.At = now.Add(-time.Minute) }, "report is .* old"},
 	{"its age", func(r *checker.Report) { r.At = now.Add(time.Minute) }, "age is unknown"},
 	{"the members", func(r *checker.Report) { r.Standing.Present = nil }, "state of the cluster is unknown"},
-	{"the margin", func(r *checker.Report) { r.Margin = checker.Margin{} }, "margin is not known"},
+	{"the margin", func(r *checker.Report) { r.Margin = checker.Margin{} }, "not known yet how long the token stays away"},
 	{"the paths between other nodes", losePaths, "not measured|nobody measures|unknown"},
 	{"the device's votes", loseDevice, "QDevice is unknown"},
 	{"the site of a node", func(r *checker.Report) { r.Cluster.Nodes[1].Site = "" }, "site of a2 is unknown"},

@@ -45,7 +45,7 @@ func FromReport(c whatif.Cluster, r *checker.Report, now time.Time) (*State, err
 	standing := r.Standing
 	switch {
 	case standing == nil:
-		return nil, fmt.Errorf("the agent of %s reports no standing: it is older, or watches no cluster", r.Node.Name)
+		return nil, fmt.Errorf("the agent of %s does not report the state of a cluster: it is older, or watches no cluster", r.Node.Name)
 	case r.Cluster.Name != c.Conf.ClusterName || r.Cluster.ConfigVersion != c.Conf.Version:
 		return nil, fmt.Errorf("the agent watches version %d of cluster %q, but %s is version %d of %q",
 			r.Cluster.ConfigVersion, r.Cluster.Name, c.Conf.File, c.Conf.Version, c.Conf.ClusterName)

@@ -65,7 +65,7 @@ func deviceState(n checker.DeviceNode) DeviceLine {
 	case n.Reaches == checker.Unknown:
 		return DeviceLine{Unknown, "unknown"}
 	case n.Problem != checker.DeviceFine:
-		return DeviceLine{Warning, cmp.Or(deviceProblems[n.Problem], "a problem that this version does not know")}
+		return DeviceLine{Warning, cmp.Or(deviceProblems[n.Problem], "a fault that this version does not know")}
 	case n.Reaches == checker.No:
 		return DeviceLine{Warning, "not connected"}
 	case n.Vote == checker.Yes:

@@ -93,7 +93,7 @@ func stateHeadline(r *checker.Report, problems []problem) Headline {
 		h.reason, h.action, h.instruction = first.Fault, first.Instruction, first.Advice
 		h.details = []string{s.Headline.String(), s.Detail.String()}
 	}
-	if first.Incident.Tolerated && (s.State == checker.Safe || s.State == checker.Recovering) {
+	if first.Incident.Tolerated && (s.State == checker.Safe || s.Diagnosis == checker.DiagnosisEased) {
 		h.details = slices.Insert(h.details, 0, "the fault has not ended: repair it this week")
 	}
 
@@ -134,7 +134,7 @@ func safeDetails(r *checker.Report, problems []problem, faults string) []string 
 
 	switch n := len(problems); {
 	case n > 1:
-		return []string{faults, fmt.Sprintf("%d problems need attention", n)}
+		return []string{faults, tally(problems) + " need attention"}
 	case n == 1:
 		return []string{problems[0].Fault}
 	case faults != "":
@@ -144,6 +144,21 @@ func safeDetails(r *checker.Report, problems []problem, faults string) []string 
 	}
 
 	return []string{format.Plural(nodes, "this is the only node", fmt.Sprintf("all %d nodes reach each other", nodes))}
+}
+
+// tally counts the incidents among some problems, and the findings that belong to none.
+func tally(problems []problem) string {
+	findings := count(problems, func(p problem) bool { return p.Incident == nil })
+
+	var parts []string
+	if incidents := len(problems) - findings; incidents > 0 {
+		parts = append(parts, format.Count(incidents, "incident"))
+	}
+	if findings > 0 {
+		parts = append(parts, format.Count(findings, "finding"))
+	}
+
+	return format.List(parts)
 }
 
 // unreached counts the nodes that are unreachable, and those whose state is unknown.

@@ -1,25 +1,51 @@
 package view
 
 import (
+	"time"
+
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // lowMargin is the margin that gets a warning mark.
 const lowMargin = 0.5
 
-// Margins returns the lowest margin of the last ten seconds, minute and ten minutes, or nothing if they are unknown.
-func Margins(r *checker.Report) []Statement {
-	m := &r.Margin
+// Margin is what the longest wait for the token in some period has left of the token timeout.
+type Margin struct {
+	Mark    Mark
+	Period  string
+	Percent string
+	Wait    string // has the wait and the timeout: "480 ms of 3 s"
+}
+
+// Margins returns the margins of the last ten seconds, minute and ten minutes, or nothing if they are unknown.
+func Margins(r *checker.Report) []Margin {
+	m, token := &r.Margin, r.Timeouts.Token.Duration()
 	if !m.Known {
 		return nil
 	}
 
-	figure := func(when string, margin float64) Statement {
-		return Statement{Mark: MarkOfMargin(margin), When: when, Text: format.Margin(margin)}
+	figure := func(period string, left float64) Margin {
+		wait := "all"
+		if left > 0 {
+			wait = format.Time(time.Duration((1 - left) * float64(token)))
+		}
+
+		return Margin{MarkOfMargin(left), period, format.Margin(left), wait + " of " + format.Time(token)}
 	}
 
-	return []Statement{figure("10 s", m.Now), figure("1 min", m.Minute), figure("10 min", m.TenMin)}
+	return []Margin{figure("10 s", m.Now), figure("minute", m.Minute), figure("10 min", m.TenMin)}
+}
+
+// MarginBasis says where the waits of Margins come from, and why a healthy ring has one.
+func MarginBasis(r *checker.Report) string {
+	if r.Margin.Basis != margin.VirtualToken {
+		return "The wait is estimated from the longest time in which a node did not answer."
+	}
+
+	return "A model estimates the wait from the probes. An idle ring rests the token for " + format.Time(r.Timeouts.Hold.Duration()) +
+		" on purpose, so a slower line can have a higher margin."
 }
 
 // MarkOfMargin grades a margin.

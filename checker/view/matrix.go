@@ -27,6 +27,7 @@ type Path struct {
 	Link     int
 	State    checker.PathState
 	Silent   time.Duration // time since the last answer
+	Longest  time.Duration // Silent, or the longest gap of the last minute; only for own paths
 	Share    float64       // Silent, or the longest gap of the last minute, as a fraction of the token timeout
 	Loss     float64       // share of the packets
 	LossOver time.Duration // the recent time that Loss covers; 0: it is the figure of the path's fault
@@ -81,6 +82,7 @@ func NewMatrix(r *checker.Report) Matrix {
 		own := &r.Paths[i]
 		p := at(r.Node.ID, own.Peer.ID, own.Link)
 		p.Own, p.State, p.Silent, p.Share, p.Reason = own, own.State, own.Gap.Duration(), share(own.Gap, 0), own.Reason
+		p.Longest = p.Silent
 		if own.Knet == checker.KnetDisconnected {
 			p.State, p.Reason = checker.PathDown, "knet does not use it"
 		}
@@ -89,6 +91,7 @@ func NewMatrix(r *checker.Report) Matrix {
 		}
 		for _, w := range own.Windows {
 			if w.Length.Duration() == time.Minute {
+				p.Longest = max(p.Silent, w.WorstGap.Duration())
 				p.Share, p.Jitter = share(own.Gap, w.WorstGap), w.Jitter.Duration()
 				p.setLoss(slow, PacketLoss(w), w.Received+w.Lost, time.Minute)
 			}

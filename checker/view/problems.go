@@ -81,7 +81,7 @@ func followHeadline(r *checker.Report, list []problem) []problem {
 		p := &list[k]
 		i := p.Incident
 
-		ended := s.State == checker.Recovering && r.At.After(i.Warned) && !i.Tolerated
+		ended := s.State == checker.Recovering && r.At.After(i.Warned)
 		if past := i.Fault.Past.String(); past != "" && (ended || p.Quiet > 0) && !i.Traits().Condition {
 			p.Fault = past
 		}

@@ -47,7 +47,7 @@ func steps(r *checker.Report) []Step {
 	if r.Margin.Known {
 		first.Done = min(1, format.Ratio(worst, t.Token.Duration()))
 		first.Now = "worst " + format.Time(worst)
-		first.Text = "The lowest margin of the last 10 minutes was " + format.Margin(1-first.Done) + "."
+		first.Text = "In the last 10 minutes, the token was away for up to " + format.Time(worst) + "."
 	}
 	return []Step{
 		first,

@@ -40,7 +40,7 @@ func TestHeadline(t *testing.T) {
 		{"recovering", report(checkertest.Degraded, 5, stand(checker.Recovering, checker.DiagnosisEnded, "the fault ended 19 s ago")),
 			view.Recovering, "Recovering. The fault ended 19 s ago."},
 		{"a harmless problem", report(checkertest.Degraded, 5, stand(checker.Safe, checker.DiagnosisSafe, "any one site may fail")),
-			view.Fine, "Safe. Any one site may fail. 2 problems need attention."},
+			view.Fine, "Safe. Any one site may fail. 2 incidents need attention."},
 		{"a node whose name is a word", report(checkertest.Healthy, 5, func(r *checker.Report) {
 			r.Cluster.Nodes[1].Name = "atlas"
 			stand(checker.NotSafe, checker.DiagnosisNoQuorum, "atlas has no quorum")(r)

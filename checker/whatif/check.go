@@ -126,6 +126,11 @@ const (
 	LimitConfig = "configuration"
 )
 
+// Title returns the name of a limit as people read it. Name is promised to programs.
+func (l Limit) Title() string {
+	return cmp.Or(map[string]string{LimitOneWay: "one-way loss", LimitDelay: "round trip", LimitFence: "risk of a fence"}[l.Name], l.Name)
+}
+
 // Check compares a measurement with the requirements of Corosync. The answer follows from the limits:
 //
 //   - a measured one fails, and no change of the configuration or layout cures it: Bad. A short measurement is enough for that;

@@ -125,9 +125,9 @@ func (c *check) word(v checkVerdict) {
 func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 	switch v.ground {
 	case beyondCure:
-		return v.limit.Name + ": " + v.limit.Text, c.stepsWithoutCure()
+		return v.limit.Title() + ": " + v.limit.Text, c.stepsWithoutCure()
 	case beyondLimit:
-		return v.limit.Name + ": " + v.limit.Text, nil
+		return v.limit.Title() + ": " + v.limit.Text, nil
 	case safeButFaulty:
 		return toleratedText(c.Tolerated), []NextStep{{Text: repairTolerated}}
 	case troubledLately:
@@ -166,7 +166,7 @@ func (c *check) wordLack() (text string, next []NextStep) {
 		return "not enough data: " + c.lacks(), nil
 	}
 
-	text = "no problem was measured, but that is not enough for a good answer: " + c.lacks()
+	text = "no fault was measured, but that is not enough for a good answer: " + c.lacks()
 	if l := firstWith(c.Check.Limits[measuredLimits:], Fail); l != nil {
 		text += ". The " + l.Name + " must change in any case"
 	}

@@ -189,7 +189,7 @@ func Judge(in Input) (*Report, error) {
 	}
 	if in.Trace != nil && r.Answer == Good {
 		if names := unmeasured(last.cluster, in.Trace); len(names) > 0 {
-			r.Answer, r.Text = Unknown, "not enough data: no problem was found, but the record has nothing about "+strings.Join(names, ", ")
+			r.Answer, r.Text = Unknown, "not enough data: no weak point was found, but the record has nothing about "+strings.Join(names, ", ")
 		}
 	}
 	return r, nil

@@ -25,7 +25,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	}
 	if c.Conf.Version == math.MaxUint64 {
 		return refuse("without a higher config_version, Corosync cannot tell a node with the old file; to see what would help, pass a copy with a lower one to --config",
-			"there is a problem, but totem.config_version cannot be raised: no change can be written")
+			"there is a weak point, but totem.config_version cannot be raised: no change can be written")
 	}
 	if j.Cure != nil && len(j.Changes) == 0 && hasWeak(before, tokenLoss) {
 		if cure := j.Cure(); cure != nil {

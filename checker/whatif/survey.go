@@ -99,7 +99,7 @@ func (r *Report) addFailedLimits(s Survey) {
 			continue
 		}
 
-		r.Reasons = append(r.Reasons, fmt.Sprintf("the path to site %s, %s: %s", s.Site, limit.Name, limit.Text))
+		r.Reasons = append(r.Reasons, fmt.Sprintf("the path to site %s, %s: %s", s.Site, limit.Title(), limit.Text))
 		if r.Answer == Good || r.Answer == Unknown {
 			r.Answer = Change
 			r.Text = "the path to site " + s.Site + " is not good enough"

@@ -27,7 +27,7 @@ import (
 )
 
 func newAlertsCommand(p *process) *cobra.Command {
-	return parent("alerts", "Test the receivers of notifications", newAlertsTestCommand(p))
+	return parent("alerts", "Test the receivers of messages", newAlertsTestCommand(p))
 }
 
 func newAlertsTestCommand(p *process) *cobra.Command {

@@ -31,7 +31,7 @@ type question struct {
 const exitStatuses = `Exit status:
   0  good
   1  something should be changed, and the answer lists it
-  2  bad: Corosync refuses the file, or a problem remains with all settings that were tested
+  2  bad: Corosync refuses the file, or a weak point remains with all settings that were tested
   3  no answer: an invalid command line, an invalid file or not enough data`
 
 // setUsage is the help of --set.

@@ -33,7 +33,7 @@ at /nodes/b1/.
 a slow fault with its cure, the return to Safe, and each message as it is sent.
 
 --worsening shows in six minutes a line that gets worse: it jitters, loses packets, and becomes the
-last link. The agents warn, say that nodes may be fenced, and page with the emergency step.`,
+last link. The agents warn, say that nodes may be fenced, and send the emergency step.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
   quorumwatch demo --worsening                  # a line that gets worse

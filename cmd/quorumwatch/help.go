@@ -25,7 +25,7 @@ var firstTasks = []task{
 	{"What has happened?", "incidents", []string{"history", "past"}},
 	{"Why did nodes reboot?", "explain", []string{"why", "logs"}},
 	{"What if a site fails?", "plan", []string{"whatif"}},
-	{"How do I pause the alerts?", "silence 2h --reason TEXT", []string{"mute"}},
+	{"How do I pause the messages?", "silence 2h --reason TEXT", []string{"mute"}},
 }
 
 // moreTasks follow them.

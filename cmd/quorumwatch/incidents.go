@@ -211,7 +211,7 @@ func (out incidentWriter) incident(i checker.Incident, state string) {
 		fmt.Fprintf(w, "  next: %s\n", format.Plain(i.Advice.String()))
 	}
 	if i.Muted != "" {
-		fmt.Fprintf(w, "  not notified: %s\n", format.Plain(i.Muted))
+		fmt.Fprintf(w, "  no messages: %s\n", format.Plain(i.Muted))
 	}
 	if !out.timelines {
 		return

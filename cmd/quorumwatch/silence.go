@@ -30,9 +30,9 @@ func newSilenceCommand(p *process) *cobra.Command {
 	var reason, fault string
 	cmd := &cobra.Command{
 		Use:   "silence [TIME|off]",
-		Short: "Suppress the notifications of all nodes for a while, or about one fault",
-		Long: `silence suppresses the notifications of all agents in the cluster, for planned work. Incidents that
-are still open at its end are reported then. A node that loses quorum sends notifications anyway.
+		Short: "Suppress the messages of all nodes for a while, or about one fault",
+		Long: `silence suppresses the messages of all agents in the cluster, for planned work. Incidents that
+are still open at its end are reported then. A node that loses quorum sends messages anyway.
 Without an argument, silence shows the current state.
 
 With --fault it acknowledges one incident or finding, until that ends or gets worse. Everything
@@ -92,11 +92,11 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 
 		switch {
 		case s != nil:
-			fmt.Fprintf(p.out, "no notifications until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
+			fmt.Fprintf(p.out, "no messages until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
 		case len(answer.Faults) > 0:
-			fmt.Fprintf(p.out, "notifications are sent, except about %s:\n", format.Count(len(answer.Faults), "acknowledged fault"))
+			fmt.Fprintf(p.out, "messages are sent, except about %s:\n", format.Count(len(answer.Faults), "acknowledged fault"))
 		default:
-			fmt.Fprintln(p.out, "no silence: notifications are sent")
+			fmt.Fprintln(p.out, "no silence: messages are sent")
 		}
 		p.listAcknowledged(answer.Faults)
 

@@ -88,7 +88,7 @@ func TestSilenceOneFault(t *testing.T) {
 		{[]string{"--fault", "9", "--reason", "x"}, true, "lists the keys"},
 		{[]string{"--fault", key, "--reason", strings.Repeat("x", 81)}, true, "at most 80"},
 		{[]string{"--fault", key, "--reason", "home\nlab"}, false, key + " is acknowledged until it ends or gets worse: home lab"},
-		{nil, false, "notifications are sent, except about 1 acknowledged fault:\n" + key},
+		{nil, false, "messages are sent, except about 1 acknowledged fault:\n" + key},
 		{[]string{"off"}, false, key + " is acknowledged"},
 		{[]string{"off", "--fault", key}, false, "no longer acknowledged"},
 		{[]string{"off", "--fault", key}, true, "is not acknowledged"},

@@ -80,6 +80,9 @@ func (t Trace) String() string {
 func (r Routing) Difference() string {
 	usual, now := r.Usual.Hops, r.Now.Hops
 	if r.Now.Refused != "" && r.Usual.Refused == "" && len(now) > 0 {
+		if now[len(now)-1].Addr == r.Now.From {
+			return "the packets do not leave this node: " + r.Now.Refused
+		}
 		return fmt.Sprintf("hop %d, %s, reports: %s", len(now), now[len(now)-1].Addr, r.Now.Refused)
 	}
 	if r.Now.At.IsZero() {

@@ -41,6 +41,11 @@ func TestDifference(t *testing.T) {
 			t.Errorf("%s, then %s: %q, want %q", tt.before, tt.now, got, tt.want)
 		}
 	}
+	own := trace("10.0.0.7 x")
+	own.From = own.Hops[0].Addr
+	if got := (Routing{Usual: trace(usual), Now: own}).Difference(); got != "the packets do not leave this node: no route to host" {
+		t.Error(got)
+	}
 	large := trace("10.0.0.1 10.0.0.2")
 	large.Bytes = 1472
 	if got := (Routing{Usual: trace(usual), Now: large}).Difference(); got != "large packets are lost before hop 4, 10.0.0.4" {

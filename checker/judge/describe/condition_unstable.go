@@ -31,7 +31,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	}
 
 	c := Condition{Condition: incident.Kind(policy.Unstable).Condition(checker.Critical, alarms.First)}
-	count := format.Textf("%d alarms in %s", alarms.Count, format.Rough(alarms.Times.Recurrence().Last.Sub(alarms.First)))
+	count := format.Textf("was split, or close to a split or a fence, %d times in %s", alarms.Count, format.Rough(alarms.Times.Recurrence().Last.Sub(alarms.First)))
 
 	var stalled []uint32
 	var longest checker.Seconds
@@ -50,18 +50,18 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	const unstable = "the cluster is unstable: "
 	switch hosts := f.Refs(slices.Compact(stalled)); {
 	case len(hosts) > 0 && longest.Duration() >= f.CutAfter:
-		c.Account.Fault.Text = format.Textf(unstable+"%s stood still for up to %s, with %s", checker.ListNodes(hosts), longest, count)
+		c.Account.Fault.Text = format.Textf(unstable+"%s stood still for up to %s, and the cluster %s", checker.ListNodes(hosts), longest, count)
 		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: checker.NodesTarget(hosts...)}
 	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.IsLocal():
 		paths := alarming[0].Fault.Where
-		c.Account.Fault.Text = format.Textf(unstable+"%s, all on %s", count, checker.PathsText(paths))
+		c.Account.Fault.Text = format.Textf(unstable+"it %s, each time because of %s", count, checker.PathsText(paths))
 		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}
 	default:
-		c.Account.Fault.Text = format.Textf(unstable+"%s", count)
+		c.Account.Fault.Text = format.Textf(unstable+"it %s", count)
 		c.instruction = readLogs(f)
 	}
 
-	c.Account.add(incident.EffectOther, format.Textf("further alarms are told only if a node stays without quorum, or is about to be fenced"))
+	c.Account.add(incident.EffectOther, format.Textf("if that happens again, a message follows only if a node stays without quorum, or is about to be fenced"))
 	if c.instruction.Action != incident.ActionReadLog {
 		c.Account.Fault.Where = c.instruction.Target
 		c.instruction.Avoid = incident.AvoidCorosyncRestart

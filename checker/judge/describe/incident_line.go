@@ -147,7 +147,7 @@ func (h lineHabit) String() string {
 	}
 
 	if h.line.Uneven() && len(parts) > 0 {
-		parts[0] += fmt.Sprintf(", with %d peaks", h.line.Peaks.Count)
+		parts[0] += fmt.Sprintf(", a loss that rose and fell %d times", h.line.Peaks.Count)
 	}
 
 	if s := h.line.Interruptions; s.Count > 0 {

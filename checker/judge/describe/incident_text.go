@@ -37,7 +37,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.Fault.Past = wholeFault(i, a.Fault.Where).Past
 	}
 
-	over := isOver(tell.Facts, i)
+	over := IsOver(tell.Facts, i)
 	if aboutRise(i) {
 		over = i.Unusual == nil
 	}
@@ -96,8 +96,8 @@ func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incid
 	return fault
 }
 
-// isOver reports whether the fault of an incident has ended, although its effects may last.
-func isOver(f *facts.Facts, i *checker.Incident) bool {
+// IsOver reports whether the fault of an incident has ended, although its effects may last.
+func IsOver(f *facts.Facts, i *checker.Incident) bool {
 	endedWithCut := i.Cause.IsLossOrDelay() && !i.Silent && facts.AwaitsRing(f)
 
 	return !facts.FaultLasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
@@ -249,7 +249,7 @@ func nodeFault(f *facts.Facts, i *checker.Incident) incident.Fault {
 	case name == "" && i.Result.Fate != "": // Nodes have left cleanly.
 		return faultOf(incident.Target{}, "too few votes are left", "too few votes were left")
 	case name == "":
-		return faultOf(incident.Target{}, "the ring had a problem"+unexplained, "the ring had a problem"+unexplained)
+		return faultOf(incident.Target{}, "the ring had a fault"+unexplained, "the ring had a fault"+unexplained)
 	}
 
 	return faultOf(where, "the ring has lost %s"+unexplained, "the ring lost %s"+unexplained, name)

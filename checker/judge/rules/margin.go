@@ -26,8 +26,8 @@ func ruleMargin(f *facts.Facts) []checker.Finding {
 
 	var all []checker.Finding
 	if t := f.Virtual.Trend; t != nil && t.Falling && len(f.Cuts) == 0 {
-		title := format.Textf("the margin has fallen from %s to %s within the hour",
-			format.Share(t.Before), format.Share(t.Now))
+		title := format.Textf("the longest wait for the token has grown from %s to %s within the hour, and its timeout is %s",
+			t.GapBefore, t.GapNow, f.Token)
 		all = append(all, checker.Finding{
 			Code:     checker.CodeMarginFalling,
 			Severity: checker.Info,
@@ -65,8 +65,8 @@ func longGapFindings(f *facts.Facts) []checker.Finding {
 			Code:     checker.CodeLowMargin,
 			Severity: finding.Grade(several),
 			Subject:  peer.Node.Name,
-			Title: format.Textf("%s was unreachable for up to %s in the last 10 min%s: the margin fell to %s",
-				peer.Node.Name, worst, often, format.Margin(1-float64(share))),
+			Title: format.Textf("%s was unreachable for up to %s in the last 10 min%s%s",
+				peer.Node.Name, worst, often, ofToken(f, worst)),
 			Evidence: format.Values{"worst_gap": worst, "share_of_token": share, "link": finding.LinkSubject(link)},
 		})
 	}
@@ -94,10 +94,10 @@ func lowMarginFinding(f *facts.Facts, w *margin.Window) checker.Finding {
 	case w.TokenLosses > 0:
 		found.Title = format.Textf("Corosync lost the token %s in the last 10 min", TimesText(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
-		found.Title = format.Textf("the paths were bad enough to lose the token: %.0f of %d virtual rings lost it in the last 10 min",
+		found.Title = format.Textf("the paths were bad enough to lose the token: %.0f of %d runs of the model lost it in the last 10 min",
 			w.LossShare*float64(rings), rings)
 	default:
-		found.Title = format.Textf("the token came within %s of its timeout in the last 10 min", format.Share(w.Margin))
+		found.Title = format.Textf("the token stayed away for up to %s in the last 10 min, and its timeout is %s", w.Gap, f.Token)
 	}
 
 	if w.From.ID != 0 {

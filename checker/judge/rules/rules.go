@@ -87,7 +87,7 @@ func subject(peer *facts.Peer, path *facts.Path) string {
 	return peer.Node.Name + "/" + finding.LinkSubject(path.Obs.Link)
 }
 
-// ofToken describes the margin that a gap leaves, for the end of a title. It is empty without Corosync.
+// ofToken compares a gap with the token timeout, for the end of a title. It is empty without Corosync.
 func ofToken(f *facts.Facts, d time.Duration) format.Text {
 	if !f.Clustered {
 		return format.Text{}
@@ -95,7 +95,7 @@ func ofToken(f *facts.Facts, d time.Duration) format.Text {
 	if f.TokenShare(d) > 1 {
 		return format.TextOf(", longer than the token timeout")
 	}
-	return format.Textf(", which leaves a margin of %s", format.Margin(1-float64(f.TokenShare(d))))
+	return format.Textf(", and the token timeout is %s", f.Token)
 }
 
 // TimesText words a count: "once", "twice", "3 times".

@@ -106,12 +106,12 @@ func ruleUndelivered(f *facts.Facts) []checker.Finding {
 		Severity: checker.Critical,
 		Subject:  "alerts",
 		Since:    u.Since,
-		Title:    format.Textf("nobody is being notified: for %s no receiver has delivered a critical incident", waited),
+		Title:    format.Textf("messages reach nobody: for %s no receiver has delivered the one about a critical incident", waited),
 		Evidence: format.Values{"answers": u.Why},
 	}
 	if u.HandedOver {
 		found.Severity = checker.Warning
-		found.Title = format.Textf("it is unknown whether anybody was notified: a critical incident was only handed over")
+		found.Title = format.Textf("it is unknown whether the message about a critical incident reached anybody: it was only handed over")
 		found.Advice = "check that the message arrived (`mailq` shows mail that waits); add a receiver that confirms delivery"
 	}
 	return []checker.Finding{found}

@@ -45,7 +45,7 @@ func newCase(r *checker.Report, f *Facts, now time.Time) *Case {
 // and so is the clock that now comes from.
 func New(r *checker.Report, f *Facts, from, to string, now time.Time) (*Case, error) {
 	if r.Standing == nil {
-		return nil, fmt.Errorf("the agent of %s reports no standing: it is older, or watches no cluster", r.Node.Name)
+		return nil, fmt.Errorf("the agent of %s does not report the state of a cluster: it is older, or watches no cluster", r.Node.Name)
 	}
 
 	c := newCase(r, f, now)
@@ -160,7 +160,7 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 	source, target := c.Ends()
 
 	// A cluster with a node in maintenance is at risk too, but a load makes that no worse.
-	elsewhere := []checker.ReasonCode{checker.ReasonNextFailure, checker.ReasonDevice, checker.ReasonHA}
+	elsewhere := []checker.ReasonCode{checker.ReasonNextFailure, checker.ReasonDevice, checker.ReasonHA, checker.ReasonCalm}
 	atRisk := standing.State == checker.AtRisk
 	linksAtRisk := atRisk && !slices.Contains(elsewhere, standing.Ground)
 

@@ -127,9 +127,9 @@ func (c *Case) refusal(p Plan, links []Link) (preflight.Verdict, string) {
 	case unmeasured >= 0:
 		return preflight.Unknown, fmt.Sprintf("No agent measures link %d between %s and %s.", links[unmeasured].Number, c.fromName, c.toName)
 	case !margin.Known:
-		return preflight.Unknown, "The margin is not known yet."
+		return preflight.Unknown, "It is not known yet how long the token stays away."
 	case margin.Now < lowestStart:
-		return preflight.No, "The margin is only " + format.Margin(margin.Now) + " without the load."
+		return preflight.No, "Even without the load, only " + format.Margin(margin.Now) + " of the token timeout is left."
 	case len(c.facts.Running) > 0:
 		return preflight.No, fmt.Sprintf("A %s runs on %s. Wait until it has ended.", c.facts.Running[0], c.facts.Node)
 	case !p.Source.Address.IsValid() || !p.Target.Address.IsValid():

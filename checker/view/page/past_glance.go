@@ -60,7 +60,7 @@ func (v glanceView) CallResult() string {
 	case c.TokenLosses > 0:
 		return "Token lost"
 	default:
-		return "Margin " + c.Margin()
+		return c.Margin() + " of the token timeout left"
 	}
 }
 

@@ -19,7 +19,7 @@ func (a *answerWriter) check() {
 
 	a.Line("")
 	for _, l := range a.Check.Limits {
-		a.Wrap(labelOf(l.Status), labels, l.Name+": "+l.Text)
+		a.Wrap(labelOf(l.Status), labels, l.Title()+": "+l.Text)
 		if l.Cure != "" {
 			a.Wrap("", labels, "fix: "+l.Cure)
 		}
@@ -40,8 +40,8 @@ func (a *answerWriter) margin() string {
 		return "unknown; the token is " + format.Time(token.Duration())
 	}
 
-	return fmt.Sprintf("%s; the worst gap was %s: %s",
-		format.Margin(1-float64(v.Gap)/float64(token)), format.Time(v.Gap.Duration()), v.Where)
+	return fmt.Sprintf("%s of the token timeout of %s was left by the worst gap, %s: %s",
+		format.Margin(1-float64(v.Gap)/float64(token)), format.Time(token.Duration()), format.Time(v.Gap.Duration()), v.Where)
 }
 
 // findings returns the findings of lint in words.
@@ -60,7 +60,7 @@ func (a *answerWriter) findings() (serious, others []string) {
 // pathTable writes the figures of each path.
 func (a *answerWriter) pathTable() {
 	v := a.Check
-	rows := [][]string{{"path", "size", "lost", "there", "back", "burst", "worst gap", "rtt p50", "p99.9", "max"}}
+	rows := [][]string{{"path", "size", "lost", "there", "back", "burst", "worst gap", "round trip", "99.9 %", "max"}}
 	for _, p := range v.Paths {
 		name := fmt.Sprintf("%s link %d", p.Peer, p.Link)
 		for _, size := range []struct {

@@ -128,7 +128,7 @@ func (s *summary) limits() {
 
 	for _, status := range []whatif.Status{whatif.Fail, whatif.Warn} {
 		for _, l := range s.limitsWith(status) {
-			s.text(weights[status], labelOf(status), l.Name+": "+s.withoutFaults(l.Text, l.WithoutFaults))
+			s.text(weights[status], labelOf(status), l.Title()+": "+s.withoutFaults(l.Text, l.WithoutFaults))
 			if l.Cure != "" && l.Name != whatif.LimitConfig { // The findings follow.
 				s.optional(weights[status], "", "fix: "+l.Cure)
 			}
@@ -145,7 +145,7 @@ func (s *summary) limits() {
 	for _, status := range []whatif.Status{whatif.NotKnown, whatif.Pass} {
 		var names []string
 		for _, l := range s.limitsWith(status) {
-			names = append(names, l.Name)
+			names = append(names, l.Title())
 		}
 		if len(names) > 0 {
 			s.text(usual, labelOf(status), strings.Join(names, ", "))

@@ -30,7 +30,7 @@ func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 	}
 	for _, l := range r.Check.Limits {
 		if l.Status == whatif.Fail || l.Status == whatif.Warn {
-			p.Details = append(p.Details, fmt.Sprintf("[%s] %s: %s", l.Status, l.Name, l.Text))
+			p.Details = append(p.Details, fmt.Sprintf("[%s] %s: %s", l.Status, l.Title(), l.Text))
 		}
 	}
 	p.Details = append(p.Details, r.Reasons...)
@@ -124,10 +124,10 @@ func addHeadline(p *PluginOutput, r *checker.Report) {
 		lapses = append(lapses, text.String())
 	}
 
-	switch tolerated := len(view.Tolerated(r)) > 0; {
+	switch {
 	case p.Status == whatif.Good && len(lapses) > 0: // The line has no room for the margin.
 		p.First = fmt.Sprintf("%s; %s, but %s", spareVotes(r), h.Word, strings.Join(lapses, "; "))
-	case p.Status == whatif.Good && tolerated:
+	case p.Status == whatif.Good && len(view.Tolerated(r)) > 0:
 		p.First += "; " + h.Title()
 	case p.Status == whatif.Good:
 		p.First += "; " + h.Word
@@ -141,8 +141,6 @@ func addHeadline(p *PluginOutput, r *checker.Report) {
 		p.First = "Safe, but " + p.First
 	case s.State == checker.SafetyUnknown:
 		p.First = "Unknown; " + p.First
-	case s.State == checker.Recovering && tolerated:
-		p.First = h.Title() + " This status clears when Corosync stays calm."
 	case s.State == checker.Recovering:
 		p.First = h.Title() + " This status is that of the past fault, and clears when it stays calm."
 	default:

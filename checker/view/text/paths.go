@@ -19,15 +19,15 @@ func (p *printer) paths() {
 		return
 	}
 	knet := map[checker.KnetState]string{checker.KnetConnected: "up", checker.KnetDisconnected: "DOWN"}
-	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "margin", "loss ->", "loss <-", "rtt p50", "p99", "jitter"}}
+	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "loss ->", "loss <-", "round trip", "99 %", "jitter"}}
 	for i := range p.r.Paths {
 		path := &p.r.Paths[i]
-		var gap, worst, share, forward, backward, p50, p99, jitter string
+		var gap, worst, forward, backward, p50, p99, jitter string
 		if path.Gap > 0 {
 			gap = format.Time(path.Gap.Duration())
 		}
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
-			worst, share = format.Time(w.WorstGap.Duration()), format.Margin(1-w.WorstGapShare)
+			worst = format.Time(w.WorstGap.Duration())
 			if decided := w.Received + w.Lost; decided > 0 {
 				forward, backward = format.Loss(float64(w.LostForward)/float64(decided)), format.Loss(float64(w.LostBackward)/float64(decided))
 			}
@@ -36,7 +36,7 @@ func (p *printer) paths() {
 			}
 		}
 		row := []string{cmp.Or(path.Peer.Name, fmt.Sprint(path.Peer.ID)), fmt.Sprint(path.Link), path.State.String(), cmp.Or(knet[path.Knet], "?")}
-		for _, figure := range []string{gap, worst, share, forward, backward, p50, p99, jitter} {
+		for _, figure := range []string{gap, worst, forward, backward, p50, p99, jitter} {
 			row = append(row, cmp.Or(figure, "-"))
 		}
 		t = append(t, row)

@@ -33,7 +33,7 @@ func Text(w io.Writer, r *checker.Report) error {
 	p.header()
 	p.headline()
 	if s := p.r.Silence; s != nil {
-		p.wrap("silence   ", fmt.Sprintf("no notifications until %s (%s): %s", s.Until.Format("15:04:05"), format.Time(s.Left.Duration()), s.Reason))
+		p.wrap("silence   ", fmt.Sprintf("no messages until %s (%s): %s", s.Until.Format("15:04:05"), format.Time(s.Left.Duration()), s.Reason))
 	}
 	p.incidents()
 	if r.Clustered() {
@@ -90,7 +90,7 @@ func (p *printer) incidents() {
 		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(i.Severity.String())), i.Title.String())
 		p.line("          incident %s  since %s (%s)", i.Key, i.Since.Format("15:04:05"), format.Time(p.r.At.Sub(i.Since)))
 		if i.Muted != "" {
-			p.wrap("          no notifications: ", i.Muted)
+			p.wrap("          no messages: ", i.Muted)
 		}
 		p.evidence(&i)
 	}
@@ -289,7 +289,7 @@ func quorumText(q checker.Quorum) string {
 		case q.SpareKnown && q.SpareNodes == 0:
 			s += "; no node to spare"
 		case q.SpareKnown:
-			s += fmt.Sprintf("; %s (any %s)", format.Count(q.SpareVotes, "spare vote"), format.Count(q.SpareNodes, "node"))
+			s += fmt.Sprintf("; survives the loss of %s (any %s)", format.Count(q.SpareVotes, "vote"), format.Count(q.SpareNodes, "node"))
 		}
 	}
 	s += fmt.Sprintf(" (%d of %d votes, %d needed)", q.Total, q.Expected, q.Needed)
@@ -321,9 +321,10 @@ func (p *printer) margin() {
 		p.line("MARGIN    unknown")
 		return
 	}
-	text := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", format.Margin(m.Now), format.Margin(m.Minute), format.Margin(m.TenMin))
+	text := fmt.Sprintf("%s of the token timeout is left; lowest: %s last min, %s last 10 min",
+		format.Margin(m.Now), format.Margin(m.Minute), format.Margin(m.TenMin))
 	if len(m.Windows) < 5 {
-		p.line("MARGIN    %s (worst gap %s, %s link %d)", text, format.Time(m.WorstGap.Duration()), m.Peer.Name, m.Link)
+		p.wrap("MARGIN    ", fmt.Sprintf("%s (worst gap %s, %s link %d)", text, format.Time(m.WorstGap.Duration()), m.Peer.Name, m.Link))
 		if m.Reason != "" {
 			p.wrap("          estimated from gaps: ", m.Reason)
 		}
@@ -332,7 +333,7 @@ func (p *printer) margin() {
 	for i, name := range []string{"last hour", "last day"} {
 		text += ", " + format.Margin(m.Windows[3+i].Margin) + " " + name
 	}
-	p.line("MARGIN    %s", text)
+	p.wrap("MARGIN    ", text)
 	p.wrap("          ", p.worstTen(&m))
 	if t := m.Trend; t != nil && t.Falling {
 		p.line("          falling: from a typical %s in the previous hour to %s", format.Percent(t.Before), format.Percent(t.Now))

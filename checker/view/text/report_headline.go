@@ -13,7 +13,7 @@ func (p *printer) headline() {
 	}
 
 	p.line("")
-	p.wrap("STANDING  ", view.NewHeadline(p.r).Line())
+	p.wrap("STATE     ", view.NewHeadline(p.r).Line())
 }
 
 // nextFailures writes what each next failure would cost.

@@ -170,9 +170,9 @@ func newReceiverMetrics(n *notifier) prometheus.Collector {
 	return &receiverMetrics{
 		notifier: n,
 		total: prometheus.NewDesc("quorumwatch_notifications_total",
-			"Notifications that this node sent to a receiver: delivered, handed over without a confirmation, or failed and retried.", []string{"receiver", "result"}, nil),
+			"Messages that this node sent to a receiver: delivered, handed over without a confirmation, or failed and retried.", []string{"receiver", "result"}, nil),
 		pending: prometheus.NewDesc("quorumwatch_notifications_pending",
-			"Notifications that a receiver has yet to get, from any node.", []string{"receiver"}, nil),
+			"Messages that a receiver has yet to get, from any node.", []string{"receiver"}, nil),
 		retries: prometheus.NewDesc("quorumwatch_notification_retries_total",
 			"Calls to a receiver that failed and are made again.", []string{"receiver"}, nil),
 	}

@@ -37,7 +37,7 @@ func sections() []section {
 		{"web", "Report (text and JSON), metrics and health over HTTP; read-only."},
 		{"log", "Logs go to standard error."},
 		{"trace", "The record of all paths, which 'quorumwatch replay' runs through a model of Corosync."},
-		{"alerts", "Notifications about incidents (docs/alerts.md)."},
+		{"alerts", "Messages about incidents (docs/alerts.md)."},
 		{"reports", "Reports that the agent creates automatically (docs/report.md)."},
 		{"agent", "How commands reach an agent behind TLS and a login (docs/remote.md). The agent itself does not use these keys."},
 	}
@@ -103,7 +103,7 @@ func keys() []key {
 			"  nodes: [s1, s2]",
 		}},
 		{path: "usually_off", kind: nodeNames(), doc: []string{
-			"Nodes that are often off on purpose: names or nodeids. Their missing votes are not paged"}},
+			"Nodes that are often off on purpose: names or nodeids. Their missing votes send no message"}},
 		{path: "failing_loss_percent", kind: integer(1, 8, ""), fallback: "1", doc: []string{
 			"Steady loss from which one of several links counts as failing, even if Corosync tolerates it",
 			"Below it, the state and preflight count the link as a spare. Loss that costs a token a week is announced in any case."}},
@@ -136,22 +136,22 @@ func keys() []key {
 		{path: "trace.size", kind: integer(1, 100000, ""), fallback: "200", doc: []string{
 			"Maximum size of these files together, in MiB"}},
 		{path: "alerts.repeat_interval", kind: timeSpan(time.Minute, 7*24*time.Hour, "never"), fallback: "4h", doc: []string{
-			"Time after which the notification of an open incident is repeated; 0 for never"}},
+			"Time after which the message about an open incident is repeated; 0 for never"}},
 		{path: "alerts.cut_after", kind: timeSpan(250*time.Millisecond, 10*time.Second, "the token timeout"), fallback: "0", doc: []string{
-			"Time after which a silence on all links is a cut and pages, if that is shorter than the token timeout; 0 for that timeout",
-			"With 1s a cut pages about 2 s earlier, but so does each gap of that length."}},
+			"Time after which a silence on all links is a cut and sends a critical message, if that is shorter than the token timeout; 0 for that timeout",
+			"With 1s a cut is told about 2 s earlier, but so is each gap of that length."}},
 		{path: "alerts.proxmox", kind: choice("auto", "never"), fallback: "auto", doc: []string{
 			"Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never",
 			"Its matchers get the type quorumwatch and the severities error (critical), warning and info."}},
 		{path: "alerts.proxmox_details", kind: choice("brief", "full"), fallback: "brief", doc: []string{
 			"Details in those notifications: brief omits addresses and names of guests, full does not"}},
 		{path: "alerts.heartbeat", kind: secretURL(), doc: []string{
-			"URL of an external dead man's switch, which raises an alarm if this node's agent stops calling it; empty: none",
+			"URL of an external dead man's switch, which warns you if this node's agent stops calling it; empty: none",
 			"Each node needs its own switch: {node} is replaced by its name, {slug} by that name as healthchecks.io needs it."}},
 		{path: "alerts.heartbeat_interval", kind: timeSpan(10*time.Second, time.Hour, ""), fallback: "1m", doc: []string{
 			"Time between two calls of the dead man's switch"}},
 		{path: "alerts.receivers", kind: objects[rawReceiver](), doc: []string{
-			"Receivers of notifications; docs/alerts.md has an example of each type",
+			"Receivers of messages; docs/alerts.md has an example of each type",
 			"Types: " + strings.Join(slices.Sorted(maps.Keys(receiverTypes)), ", ") + ".",
 			"url, token, password and the value of a header can be in a file (file:/path) or in a variable (env:NAME).",
 			"All types have name (default: the type), min_severity (info, warning or critical), send_resolved and details: brief omits",

@@ -99,7 +99,7 @@ func (l Local) With(shared Shared) (Config, error) {
 func joinProblems(problems []error) error {
 	const limit = 20
 	if n := len(problems); n > limit {
-		problems = append(problems[:limit:limit], fmt.Errorf("and %d more problems", n-limit))
+		problems = append(problems[:limit:limit], fmt.Errorf("and %d more errors", n-limit))
 	}
 	if len(problems) == 1 {
 		return problems[0]

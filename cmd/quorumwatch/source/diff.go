@@ -57,7 +57,7 @@ func (d *checkDiff) limits(earlier, later []whatif.Limit) (worse bool) {
 			continue
 		}
 
-		d.row("limit", fmt.Sprintf("%s: %s", l.Name, was), fmt.Sprintf("%s: %s", l.Status, l.Text))
+		d.row("limit", fmt.Sprintf("%s: %s", l.Title(), was), fmt.Sprintf("%s: %s", l.Status, l.Text))
 		worse = worse || l.Status == whatif.Fail || l.Status == whatif.Warn && was == whatif.Pass
 	}
 	return worse
@@ -97,7 +97,7 @@ func pathFigures(p whatif.Path) string {
 	if p.Full != nil {
 		loss += " (full size: " + format.Percent(p.Full.Loss()) + ")"
 	}
-	return fmt.Sprintf("%s, RTT %s (99.9 %%: %s), worst gap %s",
+	return fmt.Sprintf("%s, round trip %s (99.9 %%: %s), worst gap %s",
 		loss, format.Time(p.P50.Duration()), format.Time(p.P999.Duration()), format.Time(p.Gap.Duration()))
 }
 

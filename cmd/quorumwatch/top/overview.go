@@ -33,6 +33,7 @@ type extent struct {
 
 	evidence  bool // Incidents have their findings.
 	details   bool // The page has consequences, hints, and the past of a cut.
+	basis     bool // The margin has its explanation.
 	unknowns  bool // A cut has what is unknown about it.
 	fineLines bool // The map has the lines without a fault.
 	fineSites bool // It has the other sites without a fault.
@@ -49,7 +50,7 @@ func (x *screen) overview(r *checker.Report, v *view.View, room int) {
 
 	e := extent{
 		paths: all, failures: all, troubles: all, advised: all, lines: all,
-		evidence: !x.printed, details: true, blanks: true, fineLines: true, fineSites: true, unknowns: true,
+		evidence: !x.printed, details: true, basis: true, blanks: true, fineLines: true, fineSites: true, unknowns: true,
 	}
 
 	head := len(x.body)
@@ -88,7 +89,7 @@ func (x *screen) overview(r *checker.Report, v *view.View, room int) {
 // shortenings returns the steps that shorten the first page by some lines, from the least to the most painful.
 func shortenings(p *firstPage) []func(e *extent, lines int) {
 	return []func(*extent, int){
-		func(e *extent, _ int) { e.evidence = false },
+		func(e *extent, _ int) { e.evidence, e.basis = false, false },
 		func(e *extent, lines int) {
 			const fewest = 2
 
@@ -139,7 +140,7 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 
 	part(func() { x.troubles(p.report.At, p.view.Troubles, e) })
 	if p.places != nil {
-		part(func() { x.margin(p.report) })
+		part(func() { x.margin(p.report, e.basis) })
 	}
 	part(func() { x.paths(p.report, p.paths, e.paths) })
 
@@ -258,12 +259,12 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 	}
 
 	if t.Muted != "" {
-		x.wrap("", indent, "No notifications: "+t.Muted)
+		x.wrap("", indent, "No messages: "+t.Muted)
 	}
 }
 
-// margin writes the lowest margins in one line, with a bar for the last minute.
-func (x *screen) margin(r *checker.Report) {
+// margin writes the margin of the last minute with the times that it is made of. basis adds that of ten minutes, and their source.
+func (x *screen) margin(r *checker.Report, basis bool) {
 	margins := view.Margins(r)
 	if len(margins) == 0 {
 		x.add(view.Unknown, "  ? Margin  unknown")
@@ -271,15 +272,12 @@ func (x *screen) margin(r *checker.Report) {
 		return
 	}
 
-	figures := fmt.Sprintf("%s now; lowest: %s last min, %s last 10 min", margins[0].Text, margins[1].Text, margins[2].Text)
+	minute, ten := margins[1], margins[2]
+	mark := alarming(minute.Mark)
+	x.hang(mark, "  "+pad(mark.Sign(), 1)+" Margin  ",
+		fmt.Sprintf("%s: token away for %s allowed, in the last minute", minute.Percent, minute.Wait))
 
-	mark := alarming(view.MarkOfMargin(r.Margin.Minute))
-	x.add(mark, "  %s Margin  %s  %s", pad(mark.Sign(), 1), bar(r.Margin.Minute), figures)
-}
-
-// bar draws a share from 0 to 1.
-func bar(share float64) string {
-	full := int(min(max(share, 0), 1)*barWidth + 0.5)
-
-	return strings.Repeat("█", full) + strings.Repeat("·", barWidth-full)
+	if basis {
+		x.wrap("", pad("", len("    Margin  ")), fmt.Sprintf("In 10 min: %s. %s", ten.Wait, view.MarginBasis(r)))
+	}
 }

@@ -158,6 +158,7 @@ func (x *screen) help() {
 	x.add("", "")
 	x.define("token", 7, "passes from node to node; if it stays away too long, a new ring forms")
 	x.define("margin", 7, "the part of the token timeout that the longest wait left unused")
+	x.define("gap", 7, "a time in which a path did not answer; the table has the last minute")
 	x.define("quorum", 7, "more than half of the votes; without it /etc/pve is read-only, and nodes with active HA are fenced")
 	x.define("━━━━━", 7, "carries Corosync; ───── is up; ··?·· is unknown; ▸ shows where packets are lost")
 	x.define("■ ▪ □", 7, "a vote that is counted, predicted, missing; ~ marks a prediction")

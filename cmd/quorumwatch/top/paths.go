@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// barWidth is the width of the bar that shows a path's silence as a share of the token timeout.
-const barWidth = 10
+// gapHeading stands above the longest time without an answer in the last minute.
+const gapHeading = "worst gap"
 
 // longGap is the share of the token timeout from which a gap in the last minute counts as an outage.
 const longGap = 0.5
@@ -35,7 +35,7 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 		return
 	}
 
-	middle := pad("margin", barWidth)
+	middle := gapHeading
 	if !r.Clustered() {
 		middle = pad("address", addressWidth)
 	}
@@ -51,9 +51,9 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 	for i := range rows[:min(len(rows), limit)] {
 		p := &rows[i]
 		own := p.Own
-		middle = bar(1 - p.Share)
-		if p.State == checker.PathUnknown {
-			middle = pad("-", barWidth)
+		middle = pad("-", -len(gapHeading))
+		if p.State != checker.PathUnknown {
+			middle = pad(format.Time(p.Longest), -len(gapHeading))
 		}
 		if !r.Clustered() {
 			middle = pad(own.Remote.String(), addressWidth)

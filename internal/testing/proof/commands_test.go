@@ -45,8 +45,8 @@ func checks(links int) []cell {
 		{name: "clean", rules: path(impair.Rule{}), want: map[string]string{"unknown": "not enough"}},     // some seconds without loss are not enough data for a stretched cluster
 		{name: "1 %", rules: path(impair.Rule{Loss: 0.01}), want: map[string]string{"change": "loss burst"}},
 		{name: "black hole above 1400", rules: path(impair.Rule{MTU: 1400}), want: map[string]string{"change": "MTU"}},
-		{name: "10 % from a to b", rules: there(0.1), want: map[string]string{"bad": "asymmetry"}},
-		{name: "1 % from a to b", rules: there(0.01), want: map[string]string{"change": "asymmetry"}},
+		{name: "10 % from a to b", rules: there(0.1), want: map[string]string{"bad": "one-way loss"}},
+		{name: "1 % from a to b", rules: there(0.01), want: map[string]string{"change": "one-way loss"}},
 	}
 }
 

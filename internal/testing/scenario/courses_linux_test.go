@@ -138,7 +138,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", queue)}
 			},
-			says: `(whole again|split is over).*\n.*[Ss]top or limit`, never: `had a problem`, lasting: `delays .*packets`,
+			says: `(whole again|split is over).*\n.*[Ss]top or limit`, never: `ring had a fault`, lasting: `delays .*packets`,
 		},
 		{
 			name: "loss after a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -160,7 +160,7 @@ func slowCourses() []course {
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("member", impair.Rule{Both: true, Loss: 0.02, Flow: &impair.Flow{Of: 2}})}
 			},
-			says: `los(es|t) .*packets`, never: `had a problem|\[over\]|firewall`, most: 2, lasting: `member of a bond.*Corosync's packets use it`,
+			says: `los(es|t) .*packets`, never: `ring had a fault|\[over\]|firewall`, most: 2, lasting: `member of a bond.*Corosync's packets use it`,
 			orLasting: `loses \d\.\d % of its packets`, // While the probes take that member too, it looks like a lossy line (docs/limits.md).
 		},
 		{ // Without a known task, a small buffer counts as loss after 30 s (docs/limits.md).

@@ -197,6 +197,9 @@ func (p *drillPlay) look() {
 	for _, m := range messages[p.messagesRead:] {
 		p.note("subject", m.subject())
 		p.checkBlameIn(m.From, m.Text)
+		if FalseRecoveryIn(m.Text) {
+			p.oracle.violate(RuleRecovering, "%s sends %q", p.oracle.name(m.From), m.Text)
+		}
 	}
 	p.messagesRead = len(messages)
 

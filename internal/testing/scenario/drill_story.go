@@ -3,6 +3,7 @@ package scenario
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -13,10 +14,11 @@ import (
 
 // The rules for one screen.
 const (
-	RuleOneOrder  = "list and headline give different orders"
-	RuleRepaired  = "order to repair a working network"
-	RuleTense     = "ended fault in the present tense"
-	RuleGoingDown = "next failure forgets the present one"
+	RuleOneOrder   = "list and headline give different orders"
+	RuleRepaired   = "order to repair a working network"
+	RuleTense      = "ended fault in the present tense"
+	RuleRecovering = "Recovering beside a fault that goes on"
+	RuleGoingDown  = "next failure forgets the present one"
 )
 
 // checkStory compares the headline of a report, its list of incidents and its table of next failures.
@@ -27,6 +29,10 @@ func (p *drillPlay) checkStory(r *checker.Report) {
 	p.checkRepaired(r)
 	p.checkTense(r, v.Headline.Title(), v.Troubles, v.Next)
 	p.checkGoingDown(r, v.Next)
+
+	if text := FalseRecovery(r); text != "" {
+		p.oracle.violate(RuleRecovering, "%s says Recovering, and %q", r.Node.Name, text)
+	}
 }
 
 // networkRepairs are the actions that send somebody to a cable or a switch, because nothing passes there.
@@ -109,6 +115,37 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 			p.oracle.violate(RuleTense, "%s calls the fault over, and says %q", r.Node.Name, text)
 		}
 	}
+}
+
+// saysGoesOn matches the words that say that a fault goes on, besides those of presentFault.
+var saysGoesOn = regexp.MustCompile(`(?i)has not ended|still (loses|has|delays|broken)|may still be|Corosync tolerates`)
+
+func callsFaultPresent(text string) bool {
+	return presentFault.MatchString(text) || saysGoesOn.MatchString(text)
+}
+
+// FalseRecovery returns a text that says that a fault goes on, although the state beside it is Recovering, or "". It
+// reads the headline and the list of incidents, of which all views are made.
+func FalseRecovery(r *checker.Report) string {
+	if r.Standing.State != checker.Recovering {
+		return ""
+	}
+
+	v := view.New(r)
+	texts := []string{v.Headline.Line()}
+	for _, t := range v.Troubles {
+		texts = append(texts, t.Title)
+	}
+
+	if k := slices.IndexFunc(texts, callsFaultPresent); k >= 0 {
+		return texts[k]
+	}
+	return ""
+}
+
+// FalseRecoveryIn reports whether a message, with its subject, says "recovering" and that a fault goes on.
+func FalseRecoveryIn(message string) bool {
+	return strings.Contains(message, "[recovering]") && callsFaultPresent(message)
 }
 
 var saysAllKeepQuorum = regexp.MustCompile(`(?i)\ball nodes keep quorum`)

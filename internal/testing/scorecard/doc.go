@@ -16,7 +16,7 @@
 //
 // The scorecard reads the JSON of each agent's webhook, and its report every 100 ms, so the same cases can be played to
 // any two commits. It reads no words, except the first figure in a subject, and whether nodes may be fenced. A message in
-// which it finds no figure is counted.
+// which it finds no figure is counted. One rule is no rate, and fails the case: see scenario.FalseRecovery.
 //
 // # The truth
 //

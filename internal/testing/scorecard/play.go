@@ -45,6 +45,11 @@ func play(t *testing.T, c Case, atTick func(*player), atEnd func()) *Record {
 		}
 
 		r.start, r.Lasts, r.Messages = p.Start, p.now(), p.sent()
+		for _, m := range r.Messages {
+			if text := m.Subject + "\n" + m.Text; scenario.FalseRecoveryIn(text) {
+				t.Errorf("%s: %s: %s", c.Name, scenario.RuleRecovering, text)
+			}
+		}
 		for _, s := range p.seen {
 			r.Reports = append(r.Reports, s.report)
 		}
@@ -194,6 +199,7 @@ func (p *player) readReport(n *node) {
 
 	if report != seen.report {
 		r.quorum.hear(report.At.Sub(p.Start), report)
+		p.checkRecovery(report)
 	}
 	seen.report, seen.state = report, state
 
@@ -201,6 +207,13 @@ func (p *player) readReport(n *node) {
 		if r.Cure = cureIn(report); r.Cure != nil {
 			r.tell(now, "cure     %s proposes %v", n.Name, r.Cure)
 		}
+	}
+}
+
+// checkRecovery fails the test at the first report that says Recovering beside a fault that goes on.
+func (p *player) checkRecovery(r *checker.Report) {
+	if text := scenario.FalseRecovery(r); text != "" && !p.t.Failed() {
+		p.t.Errorf("%s: %s: after %v %s says %q", p.c.Name, scenario.RuleRecovering, p.now(), r.Node.Name, text)
 	}
 }
 
