@@ -8,7 +8,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
-	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
@@ -81,9 +80,9 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisLastPort
 	case next.Status.State == checker.SafetyUnknown:
 		return checker.DiagnosisUnobserved
-	case s.eased != nil, s.ended != nil && s.faultRemains() && s.ended.Verdict.Level >= policy.Costly:
+	case s.eased != nil, s.ended != nil && s.faultRemains():
 		return checker.DiagnosisEased
-	case s.ended != nil && !s.faultRemains():
+	case s.ended != nil:
 		return checker.DiagnosisEnded
 	case s.forecast() != nil:
 		return checker.DiagnosisForecast

@@ -134,7 +134,7 @@ func (s *situation) safeHeadline() facts.Headline {
 // easedHeadline names the fault that goes on, and says why the cluster is not called safe yet.
 func (s *situation) easedHeadline() facts.Headline {
 	next := &s.Standing
-	waits := format.Textf("things are better, but it is too early to call the cluster safe; %s", next.Status.Reason)
+	waits := format.Textf("this state ends if things stay calm; %s", next.Status.Reason)
 
 	switch i := cmp.Or(s.eased, s.ended); {
 	case i.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, i): // Nobody knows that it is better.
