@@ -88,7 +88,7 @@ probe:
 #  - name: south
 #    nodes: [s1, s2]
 
-# Nodes that are often off on purpose: names or nodeids. Their missing votes are not paged.
+# Nodes that are often off on purpose: names or nodeids. Their missing votes send no message.
 #usually_off: []
 
 # Steady loss from which one of several links counts as failing, even if Corosync tolerates it.
@@ -146,14 +146,14 @@ trace:
   # Values: 1 to 100000.
   #size: 200
 
-# Notifications about incidents (docs/alerts.md).
+# Messages about incidents (docs/alerts.md).
 alerts:
-  # Time after which the notification of an open incident is repeated; 0 for never.
+  # Time after which the message about an open incident is repeated; 0 for never.
   # Values: 1m to 168h, or 0: never.
   #repeat_interval: 4h
 
-  # Time after which a silence on all links is a cut and pages, if that is shorter than the token timeout; 0 for that timeout.
-  # With 1s a cut pages about 2 s earlier, but so does each gap of that length.
+  # Time after which a silence on all links is a cut and sends a critical message, if that is shorter than the token timeout; 0 for that timeout.
+  # With 1s a cut is told about 2 s earlier, but so is each gap of that length.
   # Values: 250ms to 10s, or 0: the token timeout.
   #cut_after: 0
 
@@ -166,7 +166,7 @@ alerts:
   # Values: brief or full.
   #proxmox_details: brief
 
-  # URL of an external dead man's switch, which raises an alarm if this node's agent stops calling it; empty: none.
+  # URL of an external dead man's switch, which warns you if this node's agent stops calling it; empty: none.
   # Each node needs its own switch: {node} is replaced by its name, {slug} by that name as healthchecks.io needs it.
   #heartbeat: ""
 
@@ -174,7 +174,7 @@ alerts:
   # Values: 10s to 1h.
   #heartbeat_interval: 1m
 
-  # Receivers of notifications; docs/alerts.md has an example of each type.
+  # Receivers of messages; docs/alerts.md has an example of each type.
   # Types: alertmanager, discord, gotify, ntfy, pagerduty, slack, smtp, teams, telegram, webhook.
   # url, token, password and the value of a header can be in a file (file:/path) or in a variable (env:NAME).
   # All types have name (default: the type), min_severity (info, warning or critical), send_resolved and details: brief omits
