@@ -35,7 +35,10 @@ func Margins(r *checker.Report) []Margin {
 		return Margin{MarkOfMargin(left), period, format.Margin(left), wait + " of " + format.Time(token)}
 	}
 
-	return []Margin{figure("10 s", m.Now), figure("minute", m.Minute), figure("10 min", m.TenMin)}
+	// A period includes the shorter ones, but the model may have counted other rings for it.
+	minute := min(m.Now, m.Minute)
+
+	return []Margin{figure("10 s", m.Now), figure("minute", minute), figure("10 min", min(minute, m.TenMin))}
 }
 
 // MarginBasis says where the waits of Margins come from, and why a healthy ring has one.
