@@ -2,6 +2,7 @@ package message
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -37,13 +38,15 @@ func outlasts(i *checker.Incident) bool {
 	return i.Queue.Full() || incident.AsksForWork(i.Instruction) && i.Place.Link != incident.AllLinks
 }
 
-// clearTag returns the first word of an all-clear. It is "recovering" only if the message names no fault that goes on.
+// clearTag returns the first word of an all-clear. It is "recovering" only if no fault goes on, and no vote or guest is still missing.
 func clearTag(n alerts.Notification, i *checker.Incident) string {
 	var others Message
 	others.stillBroken(n, i)
 	others.cause(n, i)
 
-	if outlasts(i) || len(others.Facts) > 0 {
+	votesMissing := n.Report != nil && n.Report.Quorum.Total < n.Report.Quorum.Expected
+	guestsDown := n.Outage != nil && slices.ContainsFunc(n.Outage.Fences, func(r incident.Reset) bool { return r.StillDown() != "" })
+	if outlasts(i) || len(others.Facts) > 0 || votesMissing || guestsDown {
 		return "better"
 	}
 
