@@ -34,8 +34,8 @@ func TestRestartsOfNodes(t *testing.T) {
 		{name: "fenced cluster", nodes: everyNode, cut: true, waits: []int{4, 10, 4, 20, 540}, want: []string{
 			"firing new", "firing new", "firing new", "firing new", "firing new", // Each node was alone,
 			"firing repeat", "firing repeat", "firing repeat", "firing repeat", "firing repeat", // and had no quorum.
-			"firing repeat", // Three have it again before the others return.
-			"firing update", // All have.
+			"firing repeat",                                            // Three have it again before the others return.
+			"firing update",                                            // All have.
 			"resolved", "resolved", "resolved", "resolved", "resolved", // The limit on messages holds some of them back.
 		}},
 		{name: "reboot of a site", nodes: "b1 b2", clean: true, waits: []int{10, 15}},
