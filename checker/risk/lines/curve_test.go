@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -18,8 +19,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// TestLossNearLimit: within an hour, loss that costs two tokens a week is found to hurt, and loss that costs one in two
-// weeks is not.
+// TestLossNearLimit: within an hour, loss that costs twice what the policy asks of an estimate is found to hurt, and loss
+// that costs one token in two weeks is not.
 func TestLossNearLimit(t *testing.T) {
 	tier.Nightly(t)
 
@@ -39,7 +40,7 @@ func TestLossNearLimit(t *testing.T) {
 			}
 
 			// On a short line it takes two lost packets to lose the token.
-			aWeek := []float64{2, 0.5}[seed%2]
+			aWeek := []float64{2 * policy.Leeway, 0.5}[seed%2]
 			l.Loss *= math.Sqrt(aWeek * onset.Weekly / l.Truth(c.Cluster, 40*time.Hour).PerHour)
 
 			var line *incident.PersistentFault
