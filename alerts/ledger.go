@@ -257,7 +257,7 @@ func (l *ledger) leftToOutage(r *checker.Report, i *checker.Incident, name, ofOu
 		return true
 	case !i.Traits().Condition && !told && !i.Alarming() && l.waitsForOutage(r, i):
 		return true
-	case o == nil && !told && i.Severity == checker.Critical && l.beforeAllClear(i):
+	case !told && i.Severity == checker.Critical && l.beforeAllClear(i):
 		return true
 	}
 

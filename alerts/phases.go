@@ -332,7 +332,7 @@ func (l *ledger) inToldOutage(i *checker.Incident) bool {
 }
 
 // beforeAllClear reports whether an incident was last critical between the last alarm message and its all-clear. A node
-// that boots at the end of an outage learns of its incident from the others, and has had no alarm itself.
+// that boots at the end of an outage takes over critical incidents from the others, which have had no alarm here.
 func (l *ledger) beforeAllClear(i *checker.Incident) bool {
 	alarm := l.lastAlarm.At
 
