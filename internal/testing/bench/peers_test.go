@@ -5,7 +5,6 @@ package bench
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"math"
 	"net/netip"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
@@ -26,45 +24,18 @@ const (
 	fullInterval  = 500 * time.Millisecond
 	bulletinEvery = 250 * time.Millisecond
 	sentSlots     = 40 // of the paths' past, in each bulletin
+
+	// toldPaths is about what a bulletin holds. A peer with more paths tells those to the nodes that follow it, so that
+	// one end of each path does. Real agents take turns, and then some paths are unknown at any time.
+	toldPaths = 104
 )
 
 func network() probe.Network { return udp.Network{} }
 
 func newPacer() (probe.Pacer, error) { return udp.NewPacer() }
 
-func meshName(node int) string { return fmt.Sprintf("%c%d", "ab"[(node-1)*2/meshNodes], node) }
-
-func meshSites() map[string]string {
-	sites := map[string]string{}
-	for node := range meshNodes {
-		name := meshName(node + 1)
-		sites[name] = name[:1]
-	}
-	return sites
-}
-
-func meshAddrs() ([]netip.Addr, error) {
-	addrs := []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("::1")}
-	for link := range meshLinks {
-		addrs = append(addrs, netip.MustParseAddr(meshAddr(link, 1)))
-	}
-	return addrs, nil
-}
-
 func meshKey(*corosync.Config) (stamp.Master, error) {
 	return stamp.DeriveKey([]byte(strings.Repeat("k", 128)))
-}
-
-func meshConf() string {
-	file := conftext.Conf{
-		Totem: "cluster_name: mesh;config_version: 7;ip_version: ipv4-6;link_mode: passive;secauth: on;token_coefficient: 125",
-		Links: meshLinks, Interfaces: true, Rest: "logging {;to_syslog: yes;}",
-		Address: func(link, id int) string { return fmt.Sprint(meshAddr(link, id)) },
-	}
-	for node := 1; node <= meshNodes; node++ {
-		file.Nodes = append(file.Nodes, meshName(node))
-	}
-	return file.String()
 }
 
 // stillDaemon is a healthy Corosync with all members. It updates its status as often as corosync/ctl does.
@@ -73,8 +44,8 @@ type stillDaemon struct {
 	changed atomic.Pointer[chan struct{}]
 }
 
-func newStillDaemon() (*stillDaemon, error) {
-	c, err := corosync.Parse("corosync.conf", strings.NewReader(meshConf()))
+func newStillDaemon(c cluster) (*stillDaemon, error) {
+	conf, err := corosync.Parse("corosync.conf", strings.NewReader(c.conf()))
 	if err != nil {
 		return nil, err
 	}
@@ -83,14 +54,14 @@ func newStillDaemon() (*stillDaemon, error) {
 		At: now, LinksAt: now, Since: now, Daemon: corosync.DaemonRunning, Software: "3.1.10", LocalID: 1,
 		RingID: corosync.RingID{Rep: 1, Seq: 44},
 		Quorum: corosync.QuorumStatus{
-			Known: true, Provider: "corosync_votequorum", Quorate: true, Expected: meshNodes, HighestExpected: meshNodes,
-			Total: meshNodes, Quorum: meshNodes/2 + 1, Flags: []string{"Quorate"},
+			Known: true, Provider: "corosync_votequorum", Quorate: true, Expected: c.Nodes, HighestExpected: c.Nodes,
+			Total: c.Nodes, Quorum: c.Nodes/2 + 1, Flags: []string{"Quorate"},
 		},
 		SRP:     corosync.SRPStats{Known: true, TimeSinceToken: 120 * time.Millisecond},
-		Runtime: c.RuntimeValues().Runtime(),
+		Runtime: conf.RuntimeValues().Runtime(),
 	}
-	for _, n := range c.Nodes {
-		for link := range meshLinks {
+	for _, n := range conf.Nodes {
+		for link := range c.Links {
 			if n.ID != s.LocalID {
 				s.Links = append(s.Links, corosync.LinkStatus{
 					Node: n.ID, Link: link, Enabled: true, Connected: true, MTU: 65535,
@@ -128,22 +99,22 @@ func (d *stillDaemon) Changed() <-chan struct{} { return *d.changed.Load() }
 func (d *stillDaemon) Hurry()                   {}
 
 // newPeersRole returns all other nodes, without a judge: they probe node 1, answer it and send bulletins.
-func newPeersRole() (run func(context.Context) error, answer func(question string) string, err error) {
+func newPeersRole(c cluster) (run func(context.Context) error, answer func(question string) string, err error) {
 	key, err := meshKey(nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	var probers []*probe.Prober
-	for node := 2; node <= meshNodes; node++ {
+	for node := 2; node <= c.Nodes; node++ {
 		p, err := probe.New(probe.Config{Network: network(), NewPacer: newPacer, Key: key, Flows: probe.Flows, Priority: 6, TOS: 0x10})
 		if err != nil {
 			return nil, nil, err
 		}
 		var targets []probe.Target
-		for link := range meshLinks {
+		for link := range c.Links {
 			targets = append(targets, probe.Target{
-				Path:     probe.Path{Local: netip.MustParseAddr(meshAddr(link, node)), Remote: netip.MustParseAddr(meshAddr(link, 1))},
-				Interval: meshInterval, FullSize: fullSize, FullInterval: fullInterval, TOS: 0x10, Priority: 6,
+				Path: probe.Path{Local: netip.MustParseAddr(meshAddr(link, node)), Remote: netip.MustParseAddr(meshAddr(link, 1))},
+				Port: c.Port, Interval: meshInterval, FullSize: fullSize, FullInterval: fullInterval, TOS: 0x10, Priority: 6,
 			})
 		}
 		p.SetTargets(targets)
@@ -153,7 +124,7 @@ func newPeersRole() (run func(context.Context) error, answer func(question strin
 		var wg sync.WaitGroup
 		for i, p := range probers {
 			wg.Go(func() { _ = p.Run(ctx) })
-			wg.Go(func() { updateBulletin(ctx, p, i+2) })
+			wg.Go(func() { c.updateBulletin(ctx, p, i+2) })
 		}
 		wg.Wait()
 		return nil
@@ -162,12 +133,12 @@ func newPeersRole() (run func(context.Context) error, answer func(question strin
 }
 
 // updateBulletin renews the bulletin of a peer as an agent does.
-func updateBulletin(ctx context.Context, p *probe.Prober, node int) {
+func (c cluster) updateBulletin(ctx context.Context, p *probe.Prober, node int) {
 	tick := time.NewTicker(bulletinEvery)
 	defer tick.Stop()
 	began := time.Now()
 	for sequence := uint32(1); ; sequence++ {
-		v := healthyView(node, sequence)
+		v := c.healthyView(node, sequence)
 		v.DeliveryWindow = mesh.DeliveryWindow{
 			Slot: meshInterval, Next: uint64(time.Since(began) / meshInterval), Clock: uint32(p.Clock() / time.Millisecond), Window: sentSlots,
 		}
@@ -180,14 +151,14 @@ func updateBulletin(ctx context.Context, p *probe.Prober, node int) {
 	}
 }
 
-func healthyView(node int, sequence uint32) mesh.PeerStatus {
+func (c cluster) healthyView(node int, sequence uint32) mesh.PeerStatus {
 	v := mesh.PeerStatus{
 		Node: uint32(node), Sequence: sequence, Interval: meshInterval, Corosync: true, Quorate: true, RingRep: 1, RingSeq: 44,
-		Members: meshNodes, Token: 6750 * time.Millisecond, ConfigVersion: 7,
+		Members: c.Nodes, Token: c.token(), ConfigVersion: 7,
 	}
-	for peer := 1; peer <= meshNodes; peer++ {
-		for link := range meshLinks {
-			if peer != node {
+	for peer := 1; peer <= c.Nodes; peer++ {
+		for link := range c.Links {
+			if ahead := (peer - node + c.Nodes) % c.Nodes; ahead > 0 && ahead*c.Links <= toldPaths {
 				wobble := time.Duration(20 * math.Sin(float64(sequence)+float64(peer))) // so that no two bulletins are equal
 				v.Paths = append(v.Paths, mesh.Path{
 					Node: uint32(peer), Link: link, State: mesh.Up, SilentFor: 20 * time.Millisecond, WorstGap: 3 * time.Millisecond,

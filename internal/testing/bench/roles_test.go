@@ -27,7 +27,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
-	"github.com/quorumwatch/quorumwatch/probe"
 )
 
 // A role is one process of the benchmark, run by the test binary. It writes a line when it has started, answers each line that it reads with one,
@@ -157,12 +156,14 @@ func playRole(name string) int {
 	defer stop()
 	var run func(context.Context) error
 	var answer func(question string) string
-	var err error
-	switch name {
-	case roleAgent:
-		run, answer, err = newAgentRole(os.Getenv(dirVariable))
-	case rolePeers:
-		run, answer, err = newPeersRole()
+	dir := os.Getenv(dirVariable)
+	c, err := loadCluster(dir)
+	switch {
+	case err != nil:
+	case name == roleAgent:
+		run, answer, err = newAgentRole(c, dir)
+	case name == rolePeers:
+		run, answer, err = newPeersRole(c)
 	default:
 		err = fmt.Errorf("unknown role %q", name)
 	}
@@ -189,49 +190,47 @@ func play(ctx context.Context, stop func(), run func(context.Context) error, ans
 	return err
 }
 
-// newAgentRole returns the agent under test: node 1, built like the command's, but with a test double for Corosync.
-func newAgentRole(dir string) (run func(context.Context) error, answer func(question string) string, err error) {
+// newAgentRole returns the agent under test: node 1, built like the command's, but with test doubles for Corosync and Proxmox VE.
+func newAgentRole(c cluster, dir string) (run func(context.Context) error, answer func(question string) string, err error) {
 	runtime.GOMAXPROCS(min(2, runtime.GOMAXPROCS(0)))
 
 	// The names of the nodes are made up, so no name server is asked for them.
 	net.DefaultResolver.PreferGo = true
 	net.DefaultResolver.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported }
 
-	listener, err := net.Listen("tcp", "127.0.0.1:0") // for a free port
+	address, err := freeAddress()
 	if err != nil {
-		return nil, nil, err
-	}
-	address := listener.Addr().String()
-	if err := listener.Close(); err != nil {
 		return nil, nil, err
 	}
 	file := filepath.Join(dir, "corosync.conf")
-	if err := os.WriteFile(file, []byte(meshConf()), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(c.conf()), 0o600); err != nil {
 		return nil, nil, err
 	}
-	daemon, err := newStillDaemon()
+	daemon, err := newStillDaemon(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	state := stateDir(dir)
-	if _, err := os.Stat(state); err != nil {
-		state = ""
-	}
-	a := agent.New(agent.Config{
-		StateDir: state,
-		Software: "bench", Hostname: meshName(1), LocalAddrs: meshAddrs,
+	config := agent.Config{
+		Software: "bench", Hostname: c.name(1), LocalAddrs: c.addrs,
 		ReadConf: host.ConfFile(file), ConfEvents: host.WatchFile(file),
 		Daemon: daemon, Host: agent.Machine(),
-		Probe: agent.Probe{Network: network(), NewPacer: newPacer, Port: probe.DefaultPort},
+		Probe: agent.Probe{Network: network(), NewPacer: newPacer, Port: c.Port},
 		Settings: agent.Settings{
-			Sites: meshSites(), Interval: meshInterval, FullSize: fullSize, FullSizeInterval: fullInterval, Key: meshKey,
+			Sites: c.sites(), Interval: meshInterval, FullSize: fullSize, FullSizeInterval: fullInterval, Key: meshKey,
 		},
 		Listen: []string{address},
 		Log:    zerolog.New(os.Stderr).Level(zerolog.ErrorLevel),
-	})
+	}
+	if _, err := os.Stat(stateDir(dir)); err == nil {
+		config.StateDir, config.Control = stateDir(dir), filepath.Join(stateDir(dir), "control.sock")
+	}
+	if c.Guests > 0 {
+		config.Proxmox = newStillProxmox(c)
+	}
+	a := agent.New(config)
 
 	var oldest atomic.Int64
-	if state != "" {
+	if config.StateDir != "" {
 		go watchAge(a, &oldest)
 	}
 	answer = func(question string) string {

@@ -64,7 +64,8 @@ func TestVisitors(t *testing.T) {
 	tier.NoRace(t)
 	tier.RealTime(t)
 
-	self, where := startWithPast(t)
+	// An agent keeps 1000 incidents. A flaw in each minute makes 360,000 runs, and a record holds 500,000.
+	self, where := startWithPast(t, t.TempDir(), newPast(meshCluster, 30*day, 1000, time.Minute))
 	peak := func() int { return statusFigure(procFile(self.pid(), "status"), "VmHWM") }
 	check := func(what string) {
 		t.Helper()
@@ -107,48 +108,34 @@ func TestVisitors(t *testing.T) {
 	t.Logf("peak memory %d MiB, oldest report %v", peak()>>10, age)
 }
 
-// BenchmarkPages measures each request alone, on the agent of TestVisitors.
-func BenchmarkPages(b *testing.B) {
-	self, where := startWithPast(b)
-	defer self.end() // Only an orderly end writes the profiles.
-
-	for _, v := range visits {
-		b.Run(v.name, func(b *testing.B) {
-			var size int64
-			var err error
-			for b.Loop() {
-				if size, err = get(b.Context(), where+v.path); err != nil {
-					b.Fatal(err)
-				}
-			}
-			b.ReportMetric(float64(size)/1e3, "kB")
-			b.ReportMetric(float64(statusFigure(procFile(self.pid(), "status"), "VmHWM"))/1024, "peak-MiB")
-		})
-	}
-}
-
-// startWithPast starts the large cluster, whose agent has a full state directory. It returns when that is read.
-func startWithPast(t testing.TB) (self *role, where string) {
-	dir := t.TempDir()
-	writePast(t, stateDir(dir), time.Now())
+// startWithPast starts a cluster whose agent has a past. It returns when the agent has read that.
+func startWithPast(t testing.TB, dir string, p past) (self *role, where string) {
+	p.save(t, dir)
+	p.write(t, stateDir(dir))
 
 	startRole(t, rolePeers, dir)
 	self = startRole(t, roleAgent, dir)
 	where = self.ask("where")
 
-	ready := func() bool {
-		_, noIncident := get(t.Context(), where+"/incident/last")
-		size, _ := get(t.Context(), where+"/api/v1/history?last=720h")
-		return noIncident == nil && size > 10_000
-	}
-	for began := time.Now(); !ready(); time.Sleep(200 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			t.Fatal("the agent does not show its past")
-		}
-	}
+	await(t, where+"/incident/last", 0)
+	await(t, where+"/api/v1/history?last="+p.length.String(), 10_000)
 
 	self.oldestReport() // The start does not count.
 	return self, where
+}
+
+// await waits for up to half a minute until a URL has an answer of some size.
+func await(t testing.TB, url string, least int64) {
+	t.Helper()
+	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
+		size, err := get(t.Context(), url)
+		if err == nil && size >= least {
+			return
+		}
+		if time.Since(began) > 30*time.Second {
+			t.Fatalf("%s has %d bytes: %v", url, size, err)
+		}
+	}
 }
 
 // get reads an answer, and returns its size.
@@ -164,7 +151,8 @@ func get(ctx context.Context, url string) (int64, error) {
 	defer response.Body.Close()
 
 	if response.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("%s: %s", url, response.Status)
+		reason, _ := io.ReadAll(response.Body)
+		return 0, fmt.Errorf("%s: %s: %.500s", url, response.Status, reason)
 	}
 	return io.Copy(io.Discard, response.Body)
 }
