@@ -309,26 +309,37 @@ func kindOf(bursts []failure, known int, slot time.Duration) model.Burst {
 	}
 }
 
-// own returns the outcomes of a path's packets without the failures of its scopes, which count as unknown. If a scope is known to fail, slots in which none
-// of its other paths is known count as unknown as well, because the cause of a loss cannot be determined there.
+// own returns the outcomes of a path's packets without the masks of its scopes, which count as unknown.
 func (w *window) own(p *probedPath) *trace.Series {
 	var masks []trace.Stretch
 	for _, i := range p.scopes {
-		bursts := w.scopes[i].bursts()
-		for _, b := range bursts {
-			masks = append(masks, trace.Stretch{From: b.from, Until: b.until})
-		}
-		if len(bursts) == 0 {
-			continue
-		}
-		alone := []trace.Stretch{{From: w.from, Until: w.to}}
-		for _, m := range w.scopes[i].members {
-			if other := &w.paths[m]; other.path != p.path {
-				alone = other.deliveries.Where(trace.Unknown, alone)
-			}
-		}
-		masks = append(masks, alone...)
+		masks = append(masks, w.scopes[i].masks...)
 	}
 	slices.SortFunc(masks, func(a, b trace.Stretch) int { return a.From - b.From })
 	return p.deliveries.With(masks)
+}
+
+// masksOf returns the failures of a scope. If it has any, it adds the slots in which only one of its paths is known, because the cause of a loss
+// cannot be determined there.
+func (w *window) masksOf(s *scopeState) (masks []trace.Stretch) {
+	bursts := s.bursts()
+	if len(bursts) == 0 {
+		return nil
+	}
+
+	// So many of the members so far are known in these slots.
+	none, one := []trace.Stretch{{From: w.from, Until: w.to}}, []trace.Stretch(nil)
+	for _, m := range s.members {
+		d := w.paths[m].deliveries
+		one = slices.Concat(d.Where(trace.Unknown, one), d.Where(trace.Arrived, none), d.Where(trace.Lost, none))
+		none = d.Where(trace.Unknown, none)
+	}
+
+	for _, b := range bursts {
+		masks = append(masks, trace.Stretch{From: b.from, Until: b.until})
+	}
+	for _, v := range one {
+		masks = append(masks, trace.Stretch{From: v.From, Until: v.Until})
+	}
+	return masks
 }

@@ -43,6 +43,8 @@ type scopeState struct {
 	generation int       // window.generation when it last became an option
 	failures   []failure // found slot by slot
 	partial    []failure // with partial loss: see partial.go
+
+	masks []trace.Stretch // These slots say nothing about a single member.
 }
 
 // failure is a period in which a scope failed.
@@ -132,7 +134,9 @@ func (w *window) findFailures() {
 	}
 	w.findPartial()
 	for i := range w.scopes {
-		w.scopes[i].dropChance(w.to - w.from)
+		s := &w.scopes[i]
+		s.dropChance(w.to - w.from)
+		s.masks = w.masksOf(s)
 	}
 	for i := range w.paths {
 		p := &w.paths[i]
