@@ -59,7 +59,8 @@ type Simulated struct {
 type simPath struct {
 	pass   float64 // share of packets that no line loses outside of bursts
 	bursts []*simBurst
-	delay  *simDelay
+	usual  time.Duration // delay of all packets, if that is steady
+	delay  *simDelay     // nil: it is
 }
 
 // simBurst is one kind of burst of one line.
@@ -71,7 +72,7 @@ type simBurst struct {
 	once   time.Duration // not 0: there is only one burst, which ends here
 }
 
-// simDelay is the delay of one path. It is drawn once per step, and interpolated.
+// simDelay is the delay of one path that is not steady. It is drawn once per step, and interpolated.
 type simDelay struct {
 	Delay
 	from time.Duration
@@ -82,7 +83,7 @@ type simDelay struct {
 func (ls Lines) Network(c Cluster, rng *rand.Rand) *Simulated {
 	s := &Simulated{cluster: c, rand: rng, paths: make([]simPath, len(c.Nodes)*len(c.Nodes)*len(c.Links))}
 	for i := range s.paths {
-		s.paths[i].pass = 1
+		s.paths[i] = simPath{pass: 1, usual: totem.DefaultHandling}
 	}
 	for _, l := range ls {
 		var bursts []*simBurst
@@ -100,12 +101,14 @@ func (ls Lines) Network(c Cluster, rng *rand.Rand) *Simulated {
 			p.pass *= 1 - l.Process.Loss
 			p.bursts = append(p.bursts, bursts...)
 			if d := l.Process.Delay; d.Usual > 0 {
-				p.delay = &simDelay{Delay: d, from: -1}
+				if p.usual, p.delay = d.Usual, nil; !d.steady() {
+					p.delay = &simDelay{Delay: d, from: -1}
+				}
 			}
 		}
 	}
 	for _, p := range s.paths {
-		s.noisy = s.noisy || p.pass < 1 || p.delay != nil && !p.delay.steady()
+		s.noisy = s.noisy || p.pass < 1 || p.delay != nil
 	}
 	return s
 }
@@ -144,7 +147,7 @@ func (s *Simulated) Deliver(p totem.Packet) (time.Duration, bool) {
 		}
 	}
 	if path.delay == nil {
-		return totem.DefaultHandling, true
+		return path.usual, true
 	}
 	return path.delay.at(p.At, s.rand), true
 }
@@ -178,9 +181,6 @@ func (b *simBurst) stay(rng *rand.Rand) time.Duration {
 }
 
 func (d *simDelay) at(now time.Duration, rng *rand.Rand) time.Duration {
-	if d.steady() {
-		return d.Usual
-	}
 	step := max(d.Step, totem.JitterStep)
 	if d.from < 0 || now >= d.from+100*step {
 		d.from = now

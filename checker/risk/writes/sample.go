@@ -37,6 +37,9 @@ type sample struct {
 	slots   int
 	paths   []samplePath // by Cluster.PathNumber
 
+	// delays has the paths of one slot side by side, because the model asks for them in that order. It is negative in a gap.
+	delays []time.Duration
+
 	// height has the loss of each block, as a multiple of the mean.
 	height [blocks]float64
 
@@ -45,9 +48,8 @@ type sample struct {
 }
 
 type samplePath struct {
-	delays  []time.Duration // by slot; negative in a gap
-	loss    float64         // outside the gaps
-	trouble float64         // the share of the packets that were lost or late
+	loss    float64 // outside the gaps
+	trouble float64 // the share of the packets that were lost or late
 }
 
 // sampleOf returns the end of a record. It leaves out outages, which are no property of a line, and what is unknown.
@@ -56,11 +58,14 @@ func sampleOf(c model.Cluster, link int, t *trace.Trace) *sample {
 	_, end := t.Span()
 	s := &sample{cluster: c, slot: t.Slot, slots: max(t.SlotOf(Window), blocks), paths: make([]samplePath, len(c.Nodes)*len(c.Nodes))}
 
+	s.delays = slices.Repeat([]time.Duration{totem.DefaultHandling}, s.slots*len(s.paths))
+
 	var lost, sent [blocks]float64
 	for _, path := range c.Paths() {
 		if series := t.Paths[path]; series != nil {
-			p := s.read(series, min(end, max(series.Next(), end-s.slots/2)), &lost, &sent)
-			s.paths[c.PathNumber(path)] = p
+			number := c.PathNumber(path)
+			p := s.read(series, number, min(end, max(series.Next(), end-s.slots/2)), &lost, &sent)
+			s.paths[number] = p
 			s.trouble, s.worst = s.trouble+p.trouble, max(s.worst, p.trouble)
 		}
 	}
@@ -79,9 +84,8 @@ func sampleOf(c model.Cluster, link int, t *trace.Trace) *sample {
 	return s
 }
 
-// read returns a path up to a slot, and adds its packets to the blocks.
-func (s *sample) read(series *trace.Series, end int, lost, sent *[blocks]float64) samplePath {
-	p := samplePath{delays: make([]time.Duration, s.slots)}
+// read returns the path with a number up to a slot. It notes its delays, and adds its packets to the blocks.
+func (s *sample) read(series *trace.Series, number, end int, lost, sent *[blocks]float64) (p samplePath) {
 	first, token := end-s.slots, s.cluster.Timeouts.Token
 
 	var single, counted, troubled float64
@@ -94,12 +98,13 @@ func (s *sample) read(series *trace.Series, end int, lost, sent *[blocks]float64
 		}
 
 		for slot := v.From - first; slot < v.Until-first; slot++ {
-			p.delays[slot] = delay
+			cell := &s.delays[slot*len(s.paths)+number]
+			*cell = delay
 
 			switch b := slot * blocks / s.slots; {
 			case v.State == trace.Unknown, outage:
 			case isLost && v.Len() >= gapRun:
-				p.delays[slot] = -1
+				*cell = -1
 				troubled++
 			case isLost:
 				lost[b], sent[b] = lost[b]+1, sent[b]+1
@@ -121,15 +126,11 @@ func (s *sample) read(series *trace.Series, end int, lost, sent *[blocks]float64
 // network repeats the sample.
 func (s *sample) network(rng *rand.Rand) totem.Network {
 	return totem.NetworkFunc(func(packet totem.Packet) (time.Duration, bool) {
-		p := &s.paths[packet.From*len(s.cluster.Nodes)+packet.To]
-		if p.delays == nil {
-			return totem.DefaultHandling, true
-		}
+		number, slot := packet.From*len(s.cluster.Nodes)+packet.To, int(packet.At/s.slot)%s.slots
+		delay, loss := s.delays[slot*len(s.paths)+number], s.paths[number].loss
+		lost := delay < 0 || loss > 0 && rng.Float64() < loss*s.height[slot*blocks/s.slots]
 
-		slot := int(packet.At/s.slot) % s.slots
-		lost := p.delays[slot] < 0 || p.loss > 0 && rng.Float64() < p.loss*s.height[slot*blocks/s.slots]
-
-		return p.delays[slot], !lost
+		return delay, !lost
 	})
 }
 

@@ -77,15 +77,21 @@ func pause(c model.Cluster, network func(*rand.Rand) totem.Network) time.Duratio
 	runs := min(mostRuns, max(leastRuns, mostRuns*25/(len(c.Nodes)*len(c.Nodes))))
 
 	pauses := make([]time.Duration, runs)
+	times := map[time.Duration]int{}
 	for k := range pauses {
 		if ring, err := c.Ring(network(rng), model.Settings{Rand: rng}); err == nil {
-			pauses[k] = longestPause(ring, c)
+			pauses[k] = longestPause(ring, c).Round(time.Second)
+		}
+
+		// No further run can change the median then.
+		if times[pauses[k]]++; times[pauses[k]] > runs/2 {
+			return pauses[k]
 		}
 	}
 
 	slices.Sort(pauses)
 
-	return pauses[runs/2].Round(time.Second)
+	return pauses[runs/2]
 }
 
 // longestPause follows one write after the other. A write needs all nodes in service, and a rotation of the token
