@@ -66,9 +66,17 @@ func blamePort(f *fault) {
 // carriersAt returns the lines of ports at either end of some links that lost their carrier when these went down. It
 // returns none if most of the links went down without that.
 func (l *Logs) carriersAt(downs []down) (lines []*sign) {
+	if len(downs) == 0 {
+		return nil
+	}
+
+	// A node that is cut off has a down for each peer and link, so the logs of all nodes are searched only once.
+	byTime := func(a, b down) int { return a.At.Compare(b.At) }
+	all := l.signs(slices.MinFunc(downs, byTime).At.Add(-linkFollows), slices.MaxFunc(downs, byTime).At.Add(driverTakes), carrierLosses...)
+
 	explained := 0
 	for _, d := range downs {
-		near := slices.DeleteFunc(l.signs(d.At.Add(-linkFollows), d.At.Add(driverTakes), carrierLosses...), func(s *sign) bool {
+		near := slices.DeleteFunc(slices.Clone(signsBetween(all, d.At.Add(-linkFollows), d.At.Add(driverTakes))), func(s *sign) bool {
 			atAnEnd := s.node == d.node || s.node.id == d.peer || s.node.guessed || s.node.id >= noID
 			back := s.carrierBack()
 			return !atAnEnd || d.ofLink() && back != nil && d.At.Sub(back.At) > driverTakes

@@ -137,11 +137,9 @@ func divideByPair(downs []down, holds func(down) bool) (with, without []down) {
 // its own lines: its peer did not run, its links flapped, one of its links failed, or it was cut.
 func (l *Logs) faultsOf(downs []down) (out []*fault) {
 	for _, id := range peersOf(downs) {
-		own, others := divide(downs, func(d down) bool { return d.peer == id })
-		if !l.startedAnew(id, own, others) {
-			own, others = divide(downs, func(d down) bool { return d.peer == id && l.peerEnded(d) })
-		}
-		if len(own) > 0 {
+		anew := l.startedAnew(id, downs)
+		if ended := func(d down) bool { return d.peer == id && (anew || l.peerEnded(d)) }; slices.ContainsFunc(downs, ended) {
+			own, others := divide(downs, ended)
 			out = append(out, l.absence(l.endOfCorosync(id, own[0].At), id, own))
 			downs = others
 		}
@@ -206,8 +204,15 @@ func witnessesOf(downs []down) (nodes []*node) {
 }
 
 // startedAnew reports whether Corosync started on a node while the others had lost it, and had logged no trouble before.
-// own are the losses of that node, and others all other losses of the period.
-func (l *Logs) startedAnew(id uint32, own, others []down) bool {
+// downs are all losses of the period.
+func (l *Logs) startedAnew(id uint32, downs []down) bool {
+	var own []down
+	for _, d := range downs {
+		if d.peer == id {
+			own = append(own, d)
+		}
+	}
+
 	n := l.byID(id)
 	if n == nil || n.guessed || flaps(own) {
 		return false
@@ -222,7 +227,7 @@ func (l *Logs) startedAnew(id uint32, own, others []down) bool {
 	if start == nil || n.endIn(from, start.At) != nil || n.has(from, start.At, logs.CorosyncStops, logs.CorosyncStop) {
 		return false
 	}
-	before, _ := divide(others, func(d down) bool { return d.At.Before(start.At) })
+	before, _ := divide(downs, func(d down) bool { return d.peer != id && d.At.Before(start.At) })
 	return !answers(n, own, before) && !l.ranOn(id, own)
 }
 

@@ -222,9 +222,7 @@ func (n *node) lastBefore(t time.Time) time.Time {
 
 // between returns the signs of the node in a period, both ends included; if kinds are given, only these.
 func (n *node) between(from, to time.Time, kinds ...logs.Kind) []*sign {
-	i, _ := slices.BinarySearchFunc(n.signs, from, func(s *sign, t time.Time) int { return s.At.Compare(t) })
-	j, _ := slices.BinarySearchFunc(n.signs, to.Add(1), func(s *sign, t time.Time) int { return s.At.Compare(t) })
-	all := n.signs[i:max(i, j)]
+	all := signsBetween(n.signs, from, to)
 	if len(kinds) == 0 {
 		return all
 	}
@@ -236,6 +234,13 @@ func (n *node) between(from, to time.Time, kinds ...logs.Kind) []*sign {
 		}
 	}
 	return out
+}
+
+// signsBetween returns the part of ascending signs from one instant to another, including both.
+func signsBetween(signs []*sign, from, to time.Time) []*sign {
+	i, _ := slices.BinarySearchFunc(signs, from, func(s *sign, t time.Time) int { return s.At.Compare(t) })
+	j, _ := slices.BinarySearchFunc(signs, to.Add(1), func(s *sign, t time.Time) int { return s.At.Compare(t) })
+	return signs[i:max(i, j)]
 }
 
 // first returns the first sign of one of these kinds in a period, or nil.

@@ -20,8 +20,8 @@ const (
 	troubling
 )
 
-// weight judges a sign.
-func (l *Logs) weight(s *sign) weight {
+// weightOf judges a sign. starts has the starts and reloads of Corosync on all nodes, ascending.
+func weightOf(s *sign, starts []*sign) weight {
 	const (
 		fewRetries = 10 // each takes a tenth of a second
 		starting   = 30 * time.Second
@@ -31,7 +31,7 @@ func (l *Logs) weight(s *sign) weight {
 	switch s.Kind {
 	case logs.NewMembership:
 		if s.Value("joined") != "" && s.Value("left") == "" {
-			if len(l.signs(s.At.Add(-nearby), s.At, logs.CorosyncStart, logs.ConfigReload)) == 0 {
+			if len(signsBetween(starts, s.At.Add(-nearby), s.At)) == 0 {
 				return notable
 			}
 			return normal
@@ -69,10 +69,11 @@ func (l *Logs) weight(s *sign) weight {
 		return notable
 	default:
 		changes := []logs.Kind{logs.CorosyncStart, logs.PmxcfsStart, logs.ConfigReload, logs.KernelStart}
+		isStart := func(o *sign) bool { return o.Kind == logs.CorosyncStart }
 		switch {
 		case is(s.Kind, harmless):
 		case is(s.Kind, atStart) && s.last.Sub(s.At) < starting && s.around(starting, changes...):
-		case is(s.Kind, atStart) && is(s.Kind, aside) && len(l.signs(s.At.Add(-starting), s.At, logs.CorosyncStart)) > 0:
+		case is(s.Kind, atStart) && is(s.Kind, aside) && slices.ContainsFunc(signsBetween(starts, s.At.Add(-starting), s.At), isStart):
 		case is(s.Kind, aside):
 			return notable
 		default:

@@ -13,9 +13,19 @@ import (
 
 // weighSigns sets the weight of all signs.
 func (l *Logs) weighSigns() {
+	var starts []*sign
 	for _, n := range l.nodes {
 		for _, s := range n.signs {
-			s.weight = l.weight(s)
+			if s.Kind == logs.CorosyncStart || s.Kind == logs.ConfigReload {
+				starts = append(starts, s)
+			}
+		}
+	}
+	slices.SortFunc(starts, func(a, b *sign) int { return a.At.Compare(b.At) })
+
+	for _, n := range l.nodes {
+		for _, s := range n.signs {
+			s.weight = weightOf(s, starts)
 		}
 	}
 }
