@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // maxLines is the number of charts that a page has room for.
@@ -72,12 +73,15 @@ func MakeLines(in Input, begin time.Time) (Lines, error) {
 	}
 
 	var all Lines
-	for k := range r.Paths {
-		l, err := in.readLine(&r.Paths[k], frame)
+	for paths := range slices.Chunk(r.Paths, pathsAtOnce) {
+		points, err := in.readColumns(paths, frame.Axis)
 		if err != nil {
 			return nil, err
 		}
-		all = keepWorst(all, l)
+		for k := range paths {
+			frame.Points = points[k]
+			all = keepWorst(all, in.lineAs(&paths[k], frame))
+		}
 	}
 
 	var scale chart.Scale
@@ -94,10 +98,39 @@ func MakeLines(in Input, begin time.Time) (Lines, error) {
 	return all, nil
 }
 
-// readLine returns a line as one of its paths has had it.
-func (in Input) readLine(p *checker.Path, frame chart.Smoke) (l Line, err error) {
+// The history is stored by time, so it is read fastest for several paths a few days at a time. Each step divides a stretch.
+const (
+	pathsAtOnce = 12
+	stretch     = 6 * day
+)
+
+// readColumns returns the points of some paths on an axis.
+func (in Input) readColumns(paths []checker.Path, axis chart.Axis) ([][]history.Point, error) {
+	all := make([][]history.Point, len(paths))
+
+	for from := axis.From; from.Before(axis.To); from = from.Add(stretch) {
+		for k := range paths {
+			points, err := in.withoutSilences(seriesOf(&paths[k]), from, instants.Earlier(from.Add(stretch), axis.To), axis.Step)
+			if err != nil {
+				return nil, err
+			}
+
+			if all[k] == nil && len(points) > 0 {
+				all[k] = make([]history.Point, 0, axis.To.Sub(from)/axis.Step)
+			}
+			all[k] = append(all[k], points...)
+		}
+	}
+
+	return all, nil
+}
+
+func seriesOf(p *checker.Path) history.Series { return history.Series{Peer: p.Peer.ID, Link: p.Link} }
+
+// lineAs returns a line as one of its paths has had it. The chart has the points of that path.
+func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 	r := in.Report
-	l = Line{Chart: frame, line: lineOf(r, p), series: history.Series{Peer: p.Peer.ID, Link: p.Link}}
+	l := Line{Chart: c, line: lineOf(r, p), series: seriesOf(p)}
 
 	l.Chart.Title = fmt.Sprintf("%s to %s", r.Node.Name, p.Peer.Name)
 	l.Name = fmt.Sprintf("link %d to %s", p.Link, p.Peer.Name)
@@ -105,10 +138,7 @@ func (in Input) readLine(p *checker.Path, frame chart.Smoke) (l Line, err error)
 		l.Name = fmt.Sprintf("link %d to site %s", p.Link, l.line.site)
 	}
 
-	if l.Chart.Points, err = in.withoutSilences(l.series, frame.From, frame.To, frame.Step); err != nil {
-		return l, err
-	}
-	l.Chart.Outages = in.outagesOf(incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), frame.From)
+	l.Chart.Outages = in.outagesOf(incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), c.From)
 
 	for k, loss := range l.Chart.Losses() {
 		x := &l.Chart.Points[k]
@@ -121,7 +151,7 @@ func (in Input) readLine(p *checker.Path, frame chart.Smoke) (l Line, err error)
 	for _, o := range l.Chart.Outages {
 		l.harm += o.Length
 	}
-	return l, nil
+	return l
 }
 
 // isLate reports whether at least a hundredth of the packets of a point were late.

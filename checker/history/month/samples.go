@@ -87,8 +87,7 @@ func (in Input) readRing(from time.Time) (samples, error) {
 func (in Input) readPaths(from time.Time) (samples, error) {
 	var series []history.Series
 	for i := range in.Report.Paths {
-		p := &in.Report.Paths[i]
-		series = append(series, history.Series{Peer: p.Peer.ID, Link: p.Link})
+		series = append(series, seriesOf(&in.Report.Paths[i]))
 	}
 
 	// An hour of the history would not fit the hours of a zone such as that of India.
