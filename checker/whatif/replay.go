@@ -78,13 +78,14 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 
 	out, losses := &Ring{Runs: runs}, []loss{}
 	disruptions, splits, downs, broken := 0, 0, 0, time.Duration(0)
+	calms := model.CalmsOf(r.trace)
 	for run := range runs {
 		lost := len(losses)
 		for _, b := range blocks {
 			net, begin := model.NewRecorded(*c, r.trace), r.trace.At(b.From)
 			net.Begin = begin
 			rng := rand.New(rand.NewPCG(r.seed+uint64(run), uint64(b.From))) // equal phases for all settings
-			o, err := model.Run(*c, net, model.Settings{Rand: rng}, r.trace.At(b.Len()))
+			o, err := model.Run(*c, net.Skipping(calms), model.Settings{Rand: rng}, r.trace.At(b.Len()))
 			if err != nil {
 				return nil, err
 			}

@@ -93,3 +93,59 @@ func (r *Recorded) Kill(paths []trace.Path) {
 		}
 	}
 }
+
+// Calms are the times in which every packet of a trace arrives and no path changes its delay, in the order of their slots.
+type Calms []trace.Stretch
+
+// CalmsOf returns the calm times of a trace that does not grow.
+func CalmsOf(t *trace.Trace) (calms Calms) {
+	// Slots without data have the delay of the last packet, which must not be one that a ring has asked for ahead of time.
+	beforeUnknown := t.SlotOf(10 * time.Second)
+
+	first, next := t.Span()
+	changes := make([]bool, next-first+1)
+	flaws := make([]int, next-first+1) // Each slot has the number of those that begin in it, less those that end.
+	for _, s := range t.Paths {
+		for v := range s.Between(first, next) {
+			if v.State == trace.Unknown {
+				v.From = max(v.From-beforeUnknown, first)
+			}
+			changes[v.From-first], changes[v.Until-first] = true, true
+			if v.State != trace.Arrived {
+				flaws[v.From-first]++
+				flaws[v.Until-first]--
+			}
+		}
+	}
+
+	from, open := first, flaws[0]
+	for slot := first + 1; slot <= next; slot++ {
+		if changes[slot-first] {
+			if open == 0 {
+				calms = append(calms, trace.Stretch{From: from, Until: slot})
+			}
+			from, open = slot, open+flaws[slot-first]
+		}
+	}
+	return calms
+}
+
+// Skipping returns the network for one ring, which may skip the calm times of the trace.
+func (r *Recorded) Skipping(calms Calms) totem.Network { return &skipping{r, calms} }
+
+// skipping is a Recorded that implements totem.Calm.
+type skipping struct {
+	*Recorded
+	ahead Calms
+}
+
+// CalmUntil implements totem.Calm.
+func (s *skipping) CalmUntil(now time.Duration) time.Duration {
+	for len(s.ahead) > 0 && s.Trace.At(s.ahead[0].Until) <= s.Begin+now {
+		s.ahead = s.ahead[1:]
+	}
+	if len(s.ahead) == 0 || s.Trace.At(s.ahead[0].From) > s.Begin+now {
+		return now
+	}
+	return s.Trace.At(s.ahead[0].Until) - s.Begin - 1
+}
