@@ -75,6 +75,11 @@ func (p past) write(t testing.TB, dir string) {
 		journal.Tasks = append(journal.Tasks, month.Task{Load: proxmox.Backup, Start: at, End: at.Add(time.Hour)})
 	}
 
+	for _, ago := range []time.Duration{p.length * 2 / 3, p.length / 3} {
+		edit := month.Edit{Name: "totem.token", Old: "1000", New: "3000"}
+		journal.Changes = append(journal.Changes, month.Change{At: p.now.Add(-ago), Config: true, Edits: []month.Edit{edit}})
+	}
+
 	err := errors.Join(
 		p.writeHistory(state.File(agent.HistoryFile)), p.writeIncidents(state), archive.SaveJournal(state, journal),
 		statedir.Replace(state.File("record.trace"), func(w io.Writer) error { return trace.Encode(w, p.record()) }),
