@@ -248,10 +248,12 @@ func (l *Logs) byName(host string) *node {
 // names returns the sorted names of nodes. A guessed id gets a name only if the whole group is certain: two nodes may be
 // known to have the ids 4 and 5, but not which has which.
 func (l *Logs) names(ids []uint32) []string {
+	whole := l.wholeSet(ids)
+
 	var out []string
 	for _, id := range ids {
 		n := l.byID(id)
-		if n != nil && (!n.guessed || l.wholeSet(ids)) {
+		if n != nil && (!n.guessed || whole) {
 			out = append(out, n.name)
 		} else {
 			out = append(out, l.configuredName(id))
@@ -263,18 +265,35 @@ func (l *Logs) names(ids []uint32) []string {
 
 // wholeSet reports whether every other assignment of the guessed ids gives the same set of names.
 func (l *Logs) wholeSet(ids []uint32) bool {
+	var inside, outside []*node
 	for _, n := range l.nodes {
-		if !n.guessed || !slices.Contains(ids, n.id) {
-			continue
+		switch {
+		case !n.guessed:
+		case slices.Contains(ids, n.id):
+			inside = append(inside, n)
+		default:
+			outside = append(outside, n)
 		}
-		for _, o := range l.nodes {
-			if o.guessed && !slices.Contains(ids, o.id) && !n.peers[o.id] && !o.peers[n.id] {
+	}
+	if len(inside) == 0 {
+		return true
+	}
+
+	withoutLog := map[uint32]bool{}
+	for _, n := range l.nodes {
+		for _, id := range slices.AppendSeq(slices.Clone(n.members), maps.Keys(n.peers)) {
+			withoutLog[id] = true
+		}
+	}
+	maps.DeleteFunc(withoutLog, func(id uint32, _ bool) bool { return l.byID(id) != nil })
+
+	for _, n := range inside {
+		if slices.ContainsFunc(outside, func(o *node) bool { return !n.peers[o.id] && !o.peers[n.id] }) {
+			return false
+		}
+		for id := range withoutLog {
+			if !n.peers[id] { // it may as well be that node
 				return false
-			}
-			for _, id := range slices.AppendSeq(slices.Clone(o.members), maps.Keys(o.peers)) {
-				if l.byID(id) == nil && !n.peers[id] { // it may as well be that node
-					return false
-				}
 			}
 		}
 	}
