@@ -171,8 +171,12 @@ func (l *Logs) mirrored(n *node, possible []uint32, members int) []uint32 {
 
 // onlyPartner returns the ids that the other node lost, if just two nodes lost links, each to one id, and each time together.
 func (l *Logs) onlyPartner(n *node) []uint32 {
+	if len(n.lostLinksTo()) != 1 {
+		return nil
+	}
+
 	others := slices.DeleteFunc(slices.Clone(l.nodes), func(o *node) bool { return o == n || len(o.lostLinksTo()) == 0 })
-	if len(others) != 1 || len(n.lostLinksTo()) != 1 || slices.Equal(n.lostLinksTo(), others[0].lostLinksTo()) {
+	if len(others) != 1 || slices.Equal(n.lostLinksTo(), others[0].lostLinksTo()) {
 		return nil
 	}
 
