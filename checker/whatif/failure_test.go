@@ -342,13 +342,3 @@ func TestRefused(t *testing.T) {
 // udpu is a cluster without knet, whose nodes have neither names nor nodeids.
 const udpu = "totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nring0_addr: one.example\n}\nnode {\nring0_addr: two.example\n}\nnode {\nring0_addr: 192.0.2.3\n}\n}\n" +
 	"quorum {\nprovider: corosync_votequorum\n}\n"
-
-// BenchmarkPlan32 plans 32 nodes at three sites. That should take less than half a second.
-func BenchmarkPlan32(b *testing.B) {
-	c := planned(b, "a:12,b:12,c:8", 2, Changes{})
-	for b.Loop() {
-		if _, err := Judge(Input{Cluster: c, Failures: true, Propose: true}); err != nil {
-			b.Fatal(err)
-		}
-	}
-}

@@ -218,36 +218,6 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// BenchmarkMake makes the month of a node with 62 paths from a full history on disk.
-func BenchmarkMake(b *testing.B) {
-	now := time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
-	in := Input{Report: checkertest.Report(now, checkertest.Healthy, 32, 2)}
-
-	h := history.New(filepath.Join(b.TempDir(), "history.db"))
-	defer h.Close()
-	for at := now.Add(-days * day); at.Before(now); at = at.Add(fine) {
-		point := history.Point{At: at, Length: checker.Seconds(fine), Sent: 6000}
-		h.Add(history.Series{}, point)
-		for _, p := range in.Report.Paths {
-			h.Add(history.Series{Peer: p.Peer.ID, Link: p.Link}, point)
-		}
-
-		if !at.Equal(at.Truncate(3 * time.Hour)) {
-			continue
-		}
-		if err := h.Write(at); err != nil {
-			b.Fatal(err)
-		}
-	}
-
-	in.Points = h.Points
-	for b.Loop() {
-		if _, err := Make(in); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
 // TestGlance: the days have the worst of the month's, and the closest call is the planted one, with the backup of its time.
 func TestGlance(t *testing.T) {
 	now := time.Date(2026, 11, 3, 9, 40, 0, 0, time.FixedZone("", 5*3600+1800))

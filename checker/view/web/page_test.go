@@ -195,27 +195,6 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// BenchmarkPage measures the first request for 32 nodes, and the requests of an open page in 15 seconds.
-func BenchmarkPage(b *testing.B) {
-	h := fixture(checkertest.Degraded, 32, 3)
-	b.Run("first", func(b *testing.B) {
-		for b.Loop() {
-			b.SetBytes(int64(len(get(b, h, "/"))))
-		}
-	})
-	b.Run("15s", func(b *testing.B) {
-		for b.Loop() {
-			for range 15 {
-				get(b, h, "/part/now")
-			}
-			for range 3 {
-				get(b, h, "/part/mesh")
-			}
-			get(b, h, "/part/ring")
-		}
-	})
-}
-
 // TestOthers checks that a page that is requested over the network has links to the pages of the other nodes.
 func TestOthers(t *testing.T) {
 	rep := checkertest.Report(time.Now(), checkertest.Healthy, 2, 1)

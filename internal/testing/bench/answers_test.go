@@ -32,7 +32,6 @@ const (
 	nodesVariable   = "QUORUMWATCH_BENCH_NODES"   // the sizes of the clusters, such as 16,32
 	seedVariable    = "QUORUMWATCH_BENCH_SEED"    // the seed of all inputs
 	answersVariable = "QUORUMWATCH_BENCH_ANSWERS" // a folder that gets the answers
-	programVariable = "QUORUMWATCH_BENCH_PROGRAM" // a program to run in place of a new build
 )
 
 // BenchmarkAnswers times everything that a user calls: the commands as processes, and the pages over HTTP. They ask a
@@ -73,7 +72,7 @@ func number(t testing.TB, text string) int {
 }
 
 func buildProgram(t testing.TB) string {
-	if program := os.Getenv(programVariable); program != "" {
+	if program := os.Getenv(todayVariable); program != "" {
 		return program
 	}
 

@@ -146,7 +146,7 @@ var pages = []call{
 }
 
 // known matches a page with a verdict.
-const known = `class="answer"><span class="(fine|warning|critical)"`
+const known = `class="answer"><span class="(ok|warning|critical)"`
 
 // leftOut has the commands that are not timed, with the reason.
 var leftOut = map[string]string{

@@ -1,4 +1,4 @@
-// Package bench measures the CPU time and memory of a whole agent: in a small cluster with real Corosync daemons, and in a
-// large one beside other probing tools. 'make compare' runs these benchmarks. Its one test puts the agent of the large
-// cluster under the load of many visitors.
+// Package bench measures whole agents: their CPU time and memory, in a small cluster with real Corosync daemons and in a
+// large one beside other probing tools ('make compare'), and the time of every answer that a user can ask for
+// (BenchmarkAnswers). TestVisitors puts the agent of the large cluster under the load of many visitors.
 package bench
