@@ -17,7 +17,7 @@ corosync-segfault:
   says: ['crashed on birch.*systemd does not start Corosync again by itself', 'birch had no quorum for 7 h 31 min and continued to run, so HA was not active', 'Corosync 3\.0\.2 was usually installed with libknet 1.11 or 1.12, which have known crashes']
   never: ['network.*(failed|loses)', 'birch (was (reset|fenced)|rebooted|started again)']
   unknown: ['where in the program it crashed .*, and the version of libknet']
-  advice: ['updates, among them those of corosync and libknet1', 'alert on corosync.service']
+  advice: ['updates, among them those of corosync and libknet1', 'monitoring watch corosync.service']
 corosync-stopped-ha-armed:
   title: 'oak was fenced.*for about 60 s.*somebody stopped Corosync'
   says: ['somebody stopped Corosync.*on oak.*on request', 'HA fences a node that could not renew its lock.*ash kept quorum|the network works.*HA fences a node', 'HA had not been disarmed']
@@ -29,7 +29,7 @@ host-stood-still:
   says: ['bass stalled for 4.62 s and then continued.*network works', 'alto and viola never lost contact with each other', 'no node lost quorum.*no node left']
   never: ['network.*failed', 'bass lost its (links|network)']
   unknown: ['why bass stalled: overload, swapping, firmware, a paused']
-  advice: ['check bass at 20:17:2. for high load, lack of memory.*hypervisor.*raising the token timeout.*only hides the problem']
+  advice: ['check bass at 20:17:2. for high load, lack of memory.*hypervisor.*raising the token timeout.*only hides the fault']
 lan-gone-two-reset:
   title: 'kiln and mill were fenced.*network between all nodes failed.*3 min'
   says:
