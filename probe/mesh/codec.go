@@ -59,7 +59,7 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 	if len(chosen) < len(paths) {
 		buf[start+1] |= flagPartial
 	}
-	slices.SortStableFunc(chosen, func(a, b Path) int { return cmp.Or(cmp.Compare(a.Node, b.Node), a.Link-b.Link) })
+	slices.SortStableFunc(chosen, comparePaths)
 	for len(chosen) > 0 {
 		n := 1
 		for n < len(chosen) && n < maxLinks && chosen[n].Node == chosen[0].Node {
@@ -74,6 +74,8 @@ func EncodeMax(buf []byte, v PeerStatus, size int) []byte {
 	}
 	return appendUnits(buf, v.Inventory.records(size-(len(buf)-start)))
 }
+
+func comparePaths(a, b Path) int { return cmp.Or(cmp.Compare(a.Node, b.Node), a.Link-b.Link) }
 
 // troubled reports whether a path goes before the others.
 func (p *Path) troubled(f DeliveryWindow) bool {
@@ -109,8 +111,9 @@ func choose(paths []Path, f DeliveryWindow, sequence uint32, room int) []Path {
 		}
 	}
 	c = chooser{room: room, deliveries: f, nodes: map[uint32]int{}}
-	c.turn(troubled, sequence)
-	c.turn(healthy, sequence)
+	if c.turn(troubled, sequence); len(c.chosen) == len(troubled) { // So a healthy path shows that no troubled one is missing.
+		c.turn(healthy, sequence)
+	}
 	return c.chosen
 }
 

@@ -22,8 +22,8 @@
 // # Large clusters
 //
 // If not all paths fit, those that are not Up, are down according to knet, or lost packets come first. The others take
-// turns by PeerStatus.Sequence, so that each is included every few bulletins. Partial is then set, and readers keep the previous
-// values of the missing paths.
+// turns by PeerStatus.Sequence, so that each is included every few bulletins. Partial is then set, and WithEarlierPaths adds
+// the missing ones.
 package mesh
 
 import (

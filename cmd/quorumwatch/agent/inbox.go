@@ -31,11 +31,12 @@ type inbox struct {
 
 // decoded is the newest bulletin of a node.
 type decoded struct {
-	at   time.Time // It arrived then.
-	sent record.Sent
-	data []byte
-	view mesh.PeerStatus
-	ok   bool // It is valid, and does not claim to be from another node.
+	at    time.Time // It arrived then.
+	sent  record.Sent
+	data  []byte
+	view  mesh.PeerStatus
+	whole mesh.PeerStatus // It is view, with the paths that had no room in it.
+	ok    bool            // It is valid, and does not claim to be from another node.
 }
 
 // collect returns the newest bulletins. It passes new ones to the recorder, which may be nil, and to the exchange.
@@ -62,7 +63,7 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 		if !d.ok {
 			continue
 		}
-		in.views = append(in.views, checker.PeerView{PeerStatus: d.view, At: b.At})
+		in.views = append(in.views, checker.PeerView{PeerStatus: d.whole, At: b.At})
 
 		if isNew {
 			exchange.Take(now, p.local, &d.view)
@@ -126,7 +127,7 @@ func (in *inbox) decode(peer uint32, b probe.Bulletin, authenticated bool) (d de
 			view.Cabling = d.view.Cabling
 		}
 
-		d.view = view
+		d.view, d.whole = view, view.WithEarlierPaths(&d.whole)
 		d.ok = err == nil && view.Node == peer
 	}
 

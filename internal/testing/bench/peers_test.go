@@ -24,10 +24,6 @@ const (
 	fullInterval  = 500 * time.Millisecond
 	bulletinEvery = 250 * time.Millisecond
 	sentSlots     = 40 // of the paths' past, in each bulletin
-
-	// toldPaths is about what a bulletin holds. A peer with more paths tells those to the nodes that follow it, so that
-	// one end of each path does. Real agents take turns, and then some paths are unknown at any time.
-	toldPaths = 104
 )
 
 func network() probe.Network { return udp.Network{} }
@@ -158,7 +154,7 @@ func (c cluster) healthyView(node int, sequence uint32) mesh.PeerStatus {
 	}
 	for peer := 1; peer <= c.Nodes; peer++ {
 		for link := range c.Links {
-			if ahead := (peer - node + c.Nodes) % c.Nodes; ahead > 0 && ahead*c.Links <= toldPaths {
+			if peer != node {
 				wobble := time.Duration(20 * math.Sin(float64(sequence)+float64(peer))) // so that no two bulletins are equal
 				v.Paths = append(v.Paths, mesh.Path{
 					Node: uint32(peer), Link: link, State: mesh.Up, SilentFor: 20 * time.Millisecond, WorstGap: 3 * time.Millisecond,
