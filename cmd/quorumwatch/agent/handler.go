@@ -71,7 +71,7 @@ func (a *Agent) routes() http.Handler {
 	// Package past looks at the mark itself, because it also has stored incidents.
 	mux := http.NewServeMux()
 	a.past.Routes(mux)
-	mux.Handle("GET /api/v1/trace", &record.Handler{Snapshot: a.traces.Snapshot, Dir: a.config.Trace.Dir, Log: a.config.Log})
+	mux.Handle("GET /api/v1/trace", &record.Handler{Snapshot: a.traces.SnapshotNow, Dir: a.config.Trace.Dir, Log: a.config.Log})
 
 	whole := a.views(a.Report, measured)
 	withoutGuests := sync.OnceValue(func() http.Handler {

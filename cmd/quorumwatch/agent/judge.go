@@ -102,7 +102,7 @@ func newJudge(c Config, in sources, out outputs) *judgeTask {
 		noWatchdog: c.NoWatchdog,
 		page:       c.Page,
 		log:        c.Log,
-		hurry:      newSignal(),
+		hurry:      out.traces.hurry,
 		inbox:      inbox{log: c.Log, decoded: map[uint32]decoded{}},
 		recording:  recording{config: c.Trace, software: c.Software, traces: out.traces},
 	}

@@ -24,7 +24,7 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 
 	return archive.New(archive.Config{
 		Report:   out.reports.Latest,
-		Record:   out.traces.Snapshot,
+		Record:   out.traces.SnapshotNow,
 		Points:   h.PointsUntilNow,
 		Setup:    setup.read,
 		Tasks:    func() []proxmox.Task { return s.pve().Tasks },

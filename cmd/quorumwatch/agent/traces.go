@@ -27,6 +27,7 @@ type traces struct {
 
 	jobs     chan record.Job // The judge closes it.
 	requests chan chan<- *trace.Trace
+	hurry    signal // It makes the judge run at once.
 }
 
 func newTraces(c record.Config, state *statedir.Dir, log zerolog.Logger) *traces {
@@ -36,17 +37,25 @@ func newTraces(c record.Config, state *statedir.Dir, log zerolog.Logger) *traces
 		log:      log,
 		jobs:     make(chan record.Job, traceQueue),
 		requests: make(chan chan<- *trace.Trace, 4),
+		hurry:    newSignal(),
 	}
 }
 
-// Snapshot requests the record from the judge. It returns nil if there is none.
-func (t *traces) Snapshot(ctx context.Context) *trace.Trace {
+// Snapshot requests the record from the judge's next step. It returns nil if there is none.
+func (t *traces) Snapshot(ctx context.Context) *trace.Trace { return t.request(ctx, nil) }
+
+// SnapshotNow is Snapshot for a person who waits: the judge runs at once.
+func (t *traces) SnapshotNow(ctx context.Context) *trace.Trace { return t.request(ctx, t.hurry) }
+
+// request raises a signal, which may be nil, when its request is waiting.
+func (t *traces) request(ctx context.Context, waiting signal) *trace.Trace {
 	ctx, cancel := context.WithTimeout(ctx, traceWait)
 	defer cancel()
 
 	answer := make(chan *trace.Trace, 1)
 	select {
 	case t.requests <- answer:
+		waiting.raise()
 	case <-ctx.Done():
 		return nil
 	}
