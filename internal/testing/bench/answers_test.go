@@ -37,7 +37,7 @@ const (
 // BenchmarkAnswers times everything that a user calls: the commands as processes, and the pages over HTTP. They ask a
 // real agent that is at work, with a day or a month behind it.
 func BenchmarkAnswers(b *testing.B) {
-	program := buildProgram(b)
+	program := todaysProgram(b)
 	seed := uint64(number(b, cmp.Or(os.Getenv(seedVariable), "1")))
 
 	for size := range strings.SplitSeq(cmp.Or(os.Getenv(nodesVariable), "3,64"), ",") {
@@ -57,7 +57,7 @@ func TestAnswers(t *testing.T) {
 	tier.Nightly(t)
 	tier.RealTime(t)
 
-	s := newScene(t, buildProgram(t), 3, 1, tier.Seed(t, 1))
+	s := newScene(t, todaysProgram(t), 3, 1, tier.Seed(t, 1))
 	s.eachCall(func(c call, ask asker) {
 		t.Run(c.name, func(t *testing.T) { s.check(t, c, ask(t, c)) })
 	})
@@ -69,18 +69,6 @@ func number(t testing.TB, text string) int {
 		t.Fatal(err)
 	}
 	return n
-}
-
-func buildProgram(t testing.TB) string {
-	if program := os.Getenv(todayVariable); program != "" {
-		return program
-	}
-
-	program := filepath.Join(t.TempDir(), "quorumwatch")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../cmd/quorumwatch").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v: %s", err, out)
-	}
-	return program
 }
 
 // scene is a running agent and a hub, with the files that the commands read.

@@ -167,7 +167,7 @@ var leftOut = map[string]string{
 // TestEveryCommandIsTimed fails if the program has a command that is neither in a table nor left out.
 func TestEveryCommandIsTimed(t *testing.T) {
 	tier.Long(t)
-	program := buildProgram(t)
+	program := todaysProgram(t)
 
 	// A list of commands has two spaces before each, and that of examples has the name of the program.
 	listed := regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) +[A-Z]`)

@@ -100,7 +100,7 @@ func BenchmarkSmallCluster(b *testing.B) {
 	}
 }
 
-func todaysProgram(b *testing.B) string {
+func todaysProgram(b testing.TB) string {
 	if program := os.Getenv(todayVariable); program != "" {
 		return program
 	}
@@ -108,7 +108,7 @@ func todaysProgram(b *testing.B) string {
 }
 
 // build compiles a command, and returns its file.
-func build(b *testing.B, folder string) string {
+func build(b testing.TB, folder string) string {
 	program := filepath.Join(b.TempDir(), filepath.Base(folder))
 	if out, err := exec.Command("go", "build", "-o", program, folder).CombinedOutput(); err != nil {
 		b.Fatalf("go build: %v: %s", err, out)
