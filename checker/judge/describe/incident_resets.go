@@ -51,7 +51,7 @@ func ResetInstruction(f *facts.Facts, n *checker.HANode, open []checker.Incident
 
 	in := rules.WithQdevice(f, n.Remedy(node))
 	hasQuorum := in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID)
-	hasRing := in.Action == incident.ActionRestoreRing && justFormed(f)
+	hasRing := in.Action == incident.ActionRestoreRing && ringRestored(f, open)
 	if hasQuorum || hasRing {
 		repaired := *n
 		repaired.Cause = proxmox.FenceRepaired
@@ -76,9 +76,13 @@ func justRejoined(f *facts.Facts, node uint32) bool {
 	return p != nil && p.Member == checker.Yes && f.Daemon.Quorate() && f.Within(p.State.JoinedAt, 2*facts.BulletinLag)
 }
 
-// justFormed reports whether the whole cluster has formed its ring too recently for the countdowns to show that.
-func justFormed(f *facts.Facts) bool {
-	return f.Ring.Young && !f.Ring.Forming && f.Split == nil && f.Daemon.Quorate()
+// ringRestored reports whether the whole cluster has its ring, which is new or has no faulty path left. The countdowns
+// show that only with their next renewal.
+func ringRestored(f *facts.Facts, open []checker.Incident) bool {
+	whole := !f.Ring.Forming && f.Split == nil && f.Daemon.Quorate()
+	faulty := func(i checker.Incident) bool { return !i.Traits().Condition && !i.Cause.IsLocal() && !IsOver(f, &i) }
+
+	return whole && (f.Ring.Young || len(open) > 0 && !slices.ContainsFunc(open, faulty))
 }
 
 // avoidableResets returns the nodes whose resets the repair of an incident may still prevent, and the earliest of their

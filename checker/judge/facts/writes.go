@@ -32,10 +32,9 @@ func readWrites(f *Facts) haWrites {
 		return haWrites{}
 	}
 
-	takesPart := func(node uint32) bool { return f.Node(node) != nil && !f.Departed(node) && !f.corosyncStoppedOn(node) }
 	for _, link := range answer.Links {
 		for _, x := range link.TooBad {
-			if p := incident.PathOf(x.From, x.To, x.Link); takesPart(p.A) && takesPart(p.B) && !f.isCut(p) {
+			if p := incident.PathOf(x.From, x.To, x.Link); f.sharesWrites(p.A) && f.sharesWrites(p.B) && !f.isCut(p) {
 				w.TooBad = append(w.TooBad, p)
 			}
 		}
@@ -48,6 +47,16 @@ func readWrites(f *Facts) haWrites {
 	}
 
 	return w
+}
+
+// sharesWrites reports whether a write to /etc/pve may have to wait for a node. The answer of package writes rests on the
+// last seconds, so it still has a node that was fenced or cut off since.
+func (f *Facts) sharesWrites(node uint32) bool {
+	if p := f.Peer(node); p != nil && p.Member == checker.No && (p.Reachability == Silent || p.Reachability == CutOff) {
+		return false
+	}
+
+	return f.Node(node) != nil && !f.Departed(node) && !f.corosyncStoppedOn(node)
 }
 
 // Spares returns the links between the ends of a path that are neither down nor too bad.

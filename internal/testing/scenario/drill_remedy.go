@@ -76,6 +76,8 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 		return []remedy{{paths: []Paths{paths}, started: each(Power)}}
 	case incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRemoveBondMember:
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
+	case incident.ActionRelieveRing: // Only its last step: the simulated daemons take no timers, and HA stays armed.
+		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
 	case incident.ActionRepairLostLinks:
 		return []remedy{{paths: []Paths{{A: []uint32{reader}, B: c.without([]uint32{reader}), Link: AllLinks}}}}
 	case incident.ActionRepairOtherLinks:

@@ -137,7 +137,8 @@ func (p *drillPlay) checkResults() {
 	p.twoQuorums = p.twoQuorums || p.sidesWithQuorum() > 1
 }
 
-// limited reports whether one of these nodes has called the cluster unstable, or has sent as many messages as it may.
+// limited reports whether one of these nodes has sent as many messages as it may, or one that stands for the rings that
+// follow: the cluster is unstable, or its last link needs the emergency step.
 func (p *drillPlay) limited(nodes []uint32) bool {
 	sent := map[uint32]int{}
 	var last Message
@@ -151,7 +152,8 @@ func (p *drillPlay) limited(nodes []uint32) bool {
 		}
 		last = m
 
-		if strings.Contains(m.Text, "the cluster is unstable") || sent[m.From] >= policy.MaxMessages {
+		standing := strings.Contains(m.Text, "the cluster is unstable") || strings.Contains(m.Text, "totem.token_retransmit u32")
+		if standing || sent[m.From] >= policy.MaxMessages {
 			return true
 		}
 	}
