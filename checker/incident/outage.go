@@ -47,6 +47,9 @@ type Outage struct {
 	Seen []time.Time `json:"seen,omitempty"`
 
 	decided time.Time // since when Corosync has decided about this side
+
+	// fencedAlone says that this side had no quorum when it learned of the newest fence.
+	fencedAlone bool
 }
 
 // Phase is the news about an Outage.
@@ -200,7 +203,7 @@ func (o *Outage) followFences(in OutageInput, all []*Incident) {
 		o.Fenced = time.Time{}
 	case imminent:
 	case o.Fences[n-1].At.Sub(o.Fenced) > policy.Apart: // The node itself may correct the time a little.
-		o.Fenced = o.Fences[n-1].At
+		o.Fenced, o.fencedAlone = o.Fences[n-1].At, in.Loses
 		o.enter(PhaseFenced, o.Fenced, o.Key)
 	case waited && !in.Loses && !slices.ContainsFunc(o.Fences, awaited) && o.Phase.Bad():
 		o.enter(PhaseRestarted, in.Now, o.Key)
@@ -258,6 +261,11 @@ func (o *Outage) followDanger(in OutageInput, heard []*Incident) {
 
 	if o.Phase == PhaseDanger {
 		o.Foreseen = o.Foreseen || in.Loses && !in.Decided
+	}
+
+	// The fence has left the quorum to this side, whose last message has denied it.
+	if o.Phase == PhaseFenced && o.fencedAlone && in.Decided && !in.Loses && standing == NoPhase {
+		o.enter(PhaseSplit, in.Now, o.About)
 	}
 
 	// A side whose quorum stays as it was has no new result. But the warning has guessed about it.
