@@ -245,7 +245,7 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 		in.Action = incident.ActionRepairOtherLinks
 		in.Down = linksWhere(f, func(link int) bool { return link != i.Place.Link })
 		return protectingHA(f, i, in)
-	case oneLink && i.Cause == incident.Cut && otherLinks(f, i, tell.Open) <= 1:
+	case oneLink && cause == incident.Cut && otherLinks(f, i, tell.Open) <= 1:
 		in.Avoid = incident.AvoidOtherLinks
 	case action == incident.ActionLimitTraffic:
 		in.Queue = i.Queue

@@ -159,6 +159,8 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
+	case silentAfterJitter(i):
+		return faultOf(where, "%s jittered, and now nothing passes", "%s jittered, and then nothing passed", name)
 	case cause == incident.Delay && i.Probes.Lost > 0:
 		return lossFault(i, where)
 	case cause == incident.Delay && !i.Queue.Full() && facts.AddedDistance(f, i) > 0:
@@ -178,6 +180,11 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	}
 
 	return lossFault(i, where)
+}
+
+// silentAfterJitter reports whether paths that jittered have failed. A full queue can be silent for as long without that.
+func silentAfterJitter(i *checker.Incident) bool {
+	return i.Cause == incident.Delay && i.Silent && i.Queue.OnlyJitters()
 }
 
 // silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look

@@ -35,6 +35,7 @@ func TestSteadyWords(t *testing.T) {
 	tier.NoRace(t)
 
 	t.Run("a lossy link dies", uplinkCourse{[]int{1, 2, 1}, []simnet.Link{{Loss: 0.03}, {Down: true}}}.run)
+	t.Run("a link with jitter dies", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 490 * time.Millisecond}, {Down: true}}}.run)
 	t.Run("jitter", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 400 * time.Millisecond}, {Jitter: 400 * time.Millisecond, Loss: 0.06}}}.run)
 
 	for _, seed := range tier.NewSeries(t, 0, 2, 40) {
@@ -146,6 +147,8 @@ func flawOfWords(i *checker.Incident, fault simnet.Link) string {
 		return "there is no load"
 	case fault.Jitter == 0 && strings.Contains(text, "jitters"):
 		return "there is no jitter"
+	case fault.Down && strings.Contains(i.Advice.String(), "a load"):
+		return "no load explains a dead link"
 	case fault.Jitter >= 300*time.Millisecond && i.Cause == incident.Delay && !strings.Contains(text, "jitters"):
 		return "its jitter has another name"
 	}
