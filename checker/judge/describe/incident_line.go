@@ -18,13 +18,8 @@ import (
 
 // This file words the figures of a persistent fault, and chooses the mitigation for its incident.
 
-const (
-	// From enoughLost lost packets on, their share is right within a factor of 1.5.
-	enoughLost = 25
-
-	// helpedFor is how long an incident says that a setting has helped.
-	helpedFor = 10 * time.Minute
-)
+// helpedFor is how long an incident says that a setting has helped.
+const helpedFor = 10 * time.Minute
 
 // hasFigure reports whether the incident's Line says what its paths do.
 func hasFigure(i *checker.Incident) bool {
@@ -32,7 +27,7 @@ func hasFigure(i *checker.Incident) bool {
 		return false
 	}
 
-	lossBesideJitter := i.Cause == incident.Delay && i.Line.Loss.Lost >= enoughLost
+	lossBesideJitter := i.Cause == incident.Delay && i.Line.Loss.Lost >= onset.EnoughLost
 
 	return i.Steady || i.Tolerated || (i.Line.Cause == i.Cause || lossBesideJitter) && i.Queue.Longest == 0 && !besideLine(i)
 }
@@ -101,7 +96,7 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 // The incident of the cut keeps that line during its calm period.
 func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
 	line := f.Line()
-	if i.Cause != incident.Cut || line == nil || line.Loss.Lost < enoughLost || !slices.ContainsFunc(line.Paths, i.Place.Concerns) {
+	if i.Cause != incident.Cut || line == nil || line.Loss.Lost < onset.EnoughLost || !slices.ContainsFunc(line.Paths, i.Place.Concerns) {
 		return false
 	}
 
@@ -140,7 +135,7 @@ func (h lineHabit) String() string {
 
 	var parts []string
 	switch loss := h.line.Loss; {
-	case loss.Lost >= enoughLost:
+	case loss.Lost >= onset.EnoughLost:
 		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), format.Loss(loss.Ratio()), counted(loss)))
 	case loss.Lost > 0:
 		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))

@@ -4,6 +4,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -32,7 +33,7 @@ func riseFault(rise *policy.Rise, loss incident.Count, where incident.Target) in
 	if rise.Jitters {
 		present, past = "jitters", "jittered"
 	}
-	if loss.Lost >= enoughLost {
+	if loss.Lost >= onset.EnoughLost {
 		present += " and loses " + format.Loss(loss.Ratio())
 	}
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -32,6 +33,9 @@ func (all fullQueues) follow(in Input) fullQueues {
 	all = slices.DeleteFunc(all, func(q fullQueue) bool { return q.until.Before(timeOf(in.Record, first)) })
 
 	if in.Queue == 0 {
+		if last := len(all) - 1; last >= 0 && in.Jitters { // The queue has turned into jitter, beside which loss counts.
+			all[last].until = instants.Earlier(all[last].until, in.Now)
+		}
 		return all
 	}
 

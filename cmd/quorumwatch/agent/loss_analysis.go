@@ -100,9 +100,9 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 	}
 }
 
-// losesBesideJitter reports whether the paths of an incident of jitter lose packets, for which it has no figure yet.
+// losesBesideJitter reports whether the paths of an incident of jitter lose packets, whose share it cannot name yet.
 func losesBesideJitter(i *checker.Incident, rep *checker.Report) bool {
-	return i.Queue.OnlyJitters() && i.Figure.Loss.Lost == 0 && slices.ContainsFunc(rep.Paths, func(p checker.Path) bool {
+	return i.Queue.OnlyJitters() && i.Figure.Loss.Lost < onset.EnoughLost && slices.ContainsFunc(rep.Paths, func(p checker.Path) bool {
 		return p.LostProbes != nil && len(p.LostProbes.Ages) >= onset.FewLost && i.Place.Concerns(incident.PathOf(rep.Node.ID, p.Peer.ID, p.Link))
 	})
 }

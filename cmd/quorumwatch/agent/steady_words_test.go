@@ -38,6 +38,11 @@ func TestSteadyWords(t *testing.T) {
 	t.Run("a link with jitter dies", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 490 * time.Millisecond}, {Down: true}}}.run)
 	t.Run("jitter", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 400 * time.Millisecond}, {Jitter: 400 * time.Millisecond, Loss: 0.06}}}.run)
 
+	if tier.IsNightly() {
+		t.Run("a queue turns into jitter and loss", uplinkCourse{[]int{2, 1}, []simnet.Link{{Delay: 138 * time.Millisecond}, {Jitter: 75 * time.Millisecond, Loss: 0.047}}}.run)
+		t.Run("a dead link returns with jitter and loss", uplinkCourse{[]int{2, 2}, []simnet.Link{{Down: true}, {Jitter: 86 * time.Millisecond, Loss: 0.072}}}.run)
+	}
+
 	for _, seed := range tier.NewSeries(t, 0, 2, 40) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		course := uplinkCourse{sites: [][]int{{2, 1}, {2, 2}, {2, 2, 1}}[random.IntN(3)]}
