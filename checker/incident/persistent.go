@@ -148,7 +148,10 @@ func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 	if i.Steady || i.HeldByPeer(now) && i.onPaths() && len(i.Alarm.Starts) == 0 {
 		i.Warned, i.resting = now, false
 	}
-	if ofLine && i.Line.Judged() && now.Sub(i.delayedAt) >= badFor {
+
+	// The first forecast explains the late packets so far, unless they stood in a queue. Its message must have the lasting cause.
+	explained := i.Steady && !wasSteady && i.Queue.Longest == 0
+	if ofLine && i.Line.Judged() && (explained || now.Sub(i.delayedAt) >= badFor) {
 		i.Evidence = map[Cause]format.Seconds{i.Line.Cause: format.Seconds(deadFor)}
 		i.Loss = max(i.Loss, float64(policy.Packets(i.Line.Loss.Ratio()).RoundTrips()))
 	}
