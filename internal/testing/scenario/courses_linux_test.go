@@ -114,7 +114,8 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{spare, between("cut", impair.Rule{Both: true, Links: []int{0}, Blackout: true})}
 			},
-			says: `link 1 loses .* % of its packets.*\n.*repair link 0, which is down`, never: `nothing passes`, most: 1,
+			// If the change of links costs a token, link 0 gets a warning of its own.
+			says: `link 1 loses .* % of its packets.*\n.*repair link 0, which has been down since`, never: `nothing passes`, most: 2,
 		},
 		{
 			name: "a link flaps", sites: []int{2, 1}, links: 2, lasts: 12 * time.Minute,
