@@ -99,6 +99,7 @@ func newWorld(t *testing.T, program string, bottleneck line) *world {
 	datacenter := ""
 	if bottleneck.own {
 		w.addNetwork(bottleneck)
+		w.sh("a1", withoutTasks)
 		datacenter = "migration: secure,network=10.70.0.0/24"
 	}
 	w.startSSH(datacenter)
@@ -173,6 +174,13 @@ const setUpNode = `keys=$1 members=$2 datacenter=$3
 	echo "$datacenter" >/etc/pve/datacenter.cfg
 
 	echo reno >/proc/sys/net/ipv4/tcp_congestion_control`
+
+// withoutTasks gives a node the mark of Proxmox VE, and an empty list of running tasks. A yes needs that list.
+const withoutTasks = `mkdir -p /run/perl5/PVE /run/log/corosync /run/log/pve/tasks
+	touch /run/perl5/PVE/pvecfg.pm /run/log/pve/tasks/active
+	mount --bind /run/perl5 /usr/share/perl5
+	mount --bind /var/log/corosync /run/log/corosync
+	mount --rbind /run/log /var/log`
 
 // startSSH starts an sshd in each node, with keys that exist only for this test.
 func (w *world) startSSH(datacenter string) {
