@@ -159,8 +159,10 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
-	case silentAfterJitter(i):
+	case silentAfterDelay(i) && i.Queue.Jitters:
 		return faultOf(where, "%s jittered, and now nothing passes", "%s jittered, and then nothing passed", name)
+	case silentAfterDelay(i):
+		return faultOf(where, "%s delayed packets, and now nothing passes", "%s delayed packets, and then nothing passed", name)
 	case cause == incident.Delay && i.Probes.Lost > 0:
 		return lossFault(i, where)
 	case cause == incident.Delay && !i.Queue.Full() && facts.AddedDistance(f, i) > 0:
@@ -182,9 +184,13 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	return lossFault(i, where)
 }
 
-// silentAfterJitter reports whether paths that jittered have failed. A full queue can be silent for as long without that.
-func silentAfterJitter(i *checker.Incident) bool {
-	return i.Cause == incident.Delay && i.Silent && i.Queue.OnlyJitters()
+// silentAfterDelay reports whether paths that jittered or were slow have failed. A queue that is still full, or has a load,
+// can be silent for as long without that.
+func silentAfterDelay(i *checker.Incident) bool {
+	q := i.Queue
+	wasSlow := q.Longest > 0 && !q.Full() && !q.Loaded()
+
+	return i.Cause == incident.Delay && i.Silent && (q.OnlyJitters() || wasSlow)
 }
 
 // silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look

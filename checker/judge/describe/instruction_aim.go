@@ -19,7 +19,7 @@ func aim(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.T
 	if cause == incident.Knet && i.Verdict.Kind == policy.Flap && i.Verdict.ActiveLevel != policy.Urgent {
 		cause = incident.Loss // A filter would keep the link down.
 	}
-	if silentAfterJitter(i) {
+	if silentAfterDelay(i) {
 		cause = incident.Cut
 	}
 	if cause != incident.Cut && cause != incident.Loss && !Divides(f, i) || justBegan(f, i) || repairUnderWay(f) {

@@ -36,6 +36,7 @@ func TestSteadyWords(t *testing.T) {
 
 	t.Run("a lossy link dies", uplinkCourse{[]int{1, 2, 1}, []simnet.Link{{Loss: 0.03}, {Down: true}}}.run)
 	t.Run("a link with jitter dies", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 490 * time.Millisecond}, {Down: true}}}.run)
+	t.Run("a slow link dies", uplinkCourse{[]int{2, 1}, []simnet.Link{{Delay: 180 * time.Millisecond}, {Down: true}}}.run)
 	t.Run("jitter", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 400 * time.Millisecond}, {Jitter: 400 * time.Millisecond, Loss: 0.06}}}.run)
 
 	if tier.IsNightly() {
