@@ -1,11 +1,13 @@
 package agent_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,7 +46,19 @@ func TestSteadyWords(t *testing.T) {
 		t.Run("a dead link returns with jitter and loss", uplinkCourse{[]int{2, 2}, []simnet.Link{{Down: true}, {Jitter: 86 * time.Millisecond, Loss: 0.072}}}.run)
 	}
 
-	for _, seed := range tier.NewSeries(t, 0, 2, 40) {
+	// With a little jitter beside the loss, a new measurement may correct the diagnosis just after a new figure.
+	const correctionRate = 0.04
+
+	var corrected atomic.Int32
+	seeds := tier.NewSeries(t, 0, 2, 40)
+	most := tier.Pick(t, 0, 0, tier.MostMisses(len(seeds), correctionRate))
+	t.Cleanup(func() {
+		if t.Logf("words changed too soon in %d of %d courses", corrected.Load(), len(seeds)); int(corrected.Load()) > most {
+			t.Errorf("chance explains only %d", most)
+		}
+	})
+
+	for _, seed := range seeds {
 		random := rand.New(rand.NewPCG(seed, 0))
 		course := uplinkCourse{sites: [][]int{{2, 1}, {2, 2}, {2, 2, 1}}[random.IntN(3)]}
 
@@ -55,11 +69,20 @@ func TestSteadyWords(t *testing.T) {
 
 			course.faults = append(course.faults, all[random.IntN(len(all))])
 		}
-		t.Run(fmt.Sprint("seed ", seed), course.run)
+		t.Run(fmt.Sprint("seed ", seed), func(seeded *testing.T) {
+			course.play(seeded, func(hasty string) {
+				corrected.Add(1)
+				t.Logf("seed %d: %s", seed, hasty) // The log of a subtest that passes is not shown.
+			})
+		})
 	}
 }
 
-func (u uplinkCourse) run(t *testing.T) {
+func (u uplinkCourse) run(t *testing.T) { u.play(t, func(hasty string) { t.Error(hasty) }) }
+
+// play calls tooSoon with the first text that stays for less than ten seconds. Every other flaw fails the test.
+func (u uplinkCourse) play(t *testing.T, tooSoon func(string)) {
+	hasty := false
 	layout := scenario.Cluster{Sites: u.sites, Links: 2}
 	atB := func(node uint32) bool { return int(node) > u.sites[0] && int(node) <= u.sites[0]+u.sites[1] }
 
@@ -82,11 +105,16 @@ func (u uplinkCourse) run(t *testing.T) {
 					i := &r.Incidents[k]
 					compared++
 
-					for _, flaw := range []string{
+					changed := cmp.Or(
 						said.note(name+" fault "+i.Key, i.Fault.Text.String(), r.At),
 						said.note(name+" instruction "+i.Key, i.Advice.String(), r.At),
-						flawOfPlace(i, atB, u.sites[1]), flawOfWords(i, fault), flawOfMap(i),
-					} {
+					)
+					if changed != "" && !hasty {
+						hasty = true
+						tooSoon(fmt.Sprintf("%s: %s\n%s\n%s", name, changed, i.Fault.Text, i.Advice))
+					}
+
+					for _, flaw := range []string{flawOfPlace(i, atB, u.sites[1]), flawOfWords(i, fault), flawOfMap(i)} {
 						if flaw != "" && !flaws[name] {
 							flaws[name] = true
 							w.t.Errorf("%s: %s\n%s\n%s", name, flaw, i.Fault.Text, i.Advice)
