@@ -36,6 +36,8 @@ type openSilence struct {
 }
 
 const (
+	// A Report may show a gap only after 0.7 s. Every gap that lasts unheardFor must be seen before it ends.
+	listenEvery = 500 * time.Millisecond
 	// The losses before a silence have their direction when it has lasted this long.
 	earlierFinal = 1100 * time.Millisecond
 	// Its own losses have theirs this long after it at the latest. They never get one if the peer has restarted.
@@ -47,7 +49,7 @@ const (
 // Listen takes the newest Report. It returns the silences that have ended, and when it needs the next Report: soon during a
 // silence, so that later losses do not count towards it.
 func (l *Listener) Listen(r *checker.Report) (silences []Silence, next time.Duration) {
-	next = time.Second
+	next = listenEvery
 	open := map[peerLink]openSilence{}
 
 	for i := range r.Paths {
