@@ -53,6 +53,30 @@ func TestAllClearWaits(t *testing.T) {
 	}
 }
 
+// TestNoPageAfterAllClear: a node has booted at the end of an outage, and has a critical incident of its peers, without an alarm.
+func TestNoPageAfterAllClear(t *testing.T) {
+	for name, c := range map[string]struct {
+		warned, paged time.Time
+		pages         bool
+	}{
+		"it ended before the all-clear": {timeOf(80), timeOf(80), false},
+		"the peers keep it critical":    {timeOf(80), timeOf(99), false},
+		"the fault is back":             {timeOf(99), timeOf(99), true},
+	} {
+		l := ledger{Memory: Memory{Sent: map[string]Entry{}}}
+		l.notePhase(Entry{Phase: incident.PhaseSplit, At: timeOf(20)})
+		l.notePhase(Entry{Phase: incident.PhaseRecovered, At: timeOf(90)})
+
+		i := checker.Incident{Key: "1-3", Cause: incident.Cut, Severity: checker.Critical, Since: timeOf(10), Warned: c.warned, Paged: c.paged}
+		i.Worst, i.Verdict.Due = checker.Critical, true
+		r := &checker.Report{At: timeOf(100), Node: checker.NodeRef{ID: 1}, Incidents: []checker.Incident{i}}
+
+		if l.update(r.At, Input{Report: r}); (l.due[i.Key] != nil) != c.pages {
+			t.Errorf("%s: a page is due: %v", name, !c.pages)
+		}
+	}
+}
+
 // TestEndAfterLaterFence: a node survived one countdown, and was fenced in another incident of the same outage.
 func TestEndAfterLaterFence(t *testing.T) {
 	survived := incident.Reset{Node: 1, Name: "pve1", State: incident.ResetPrevented, Why: "it had no quorum", Since: timeOf(10)}

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // An outage has one alert, whatever incidents it has. A receiver is sent its present phase when that is newer than the
@@ -332,11 +333,12 @@ func (l *ledger) inToldOutage(i *checker.Incident) bool {
 }
 
 // beforeAllClear reports whether an incident was last critical between the last alarm message and its all-clear. A node
-// that boots at the end of an outage takes over critical incidents from the others, which have had no alarm here.
+// that boots at the end of an outage takes over critical incidents from the others, which have had no alarm here. The
+// others may keep them critical for longer than the fault was seen.
 func (l *ledger) beforeAllClear(i *checker.Incident) bool {
-	alarm := l.lastAlarm.At
+	alarm, last := l.lastAlarm.At, instants.Earlier(i.Paged, i.Warned)
 
-	return !alarm.IsZero() && !i.Traits().Condition && i.Paged.After(alarm) && !i.Paged.After(l.cleared)
+	return !alarm.IsZero() && !i.Traits().Condition && i.Paged.After(alarm) && !last.After(l.cleared)
 }
 
 // openIncident returns the open incident that has a key or has had it, or nil.
