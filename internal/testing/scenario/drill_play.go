@@ -146,6 +146,10 @@ type drillPlay struct {
 	followed   []order
 	carriedOut []incident.Action
 
+	// standing has the texts of the messages that stand for further rings, and knowStanding the nodes that know of one.
+	standing     []string
+	knowStanding []uint32
+
 	messagesRead int
 	judged       map[string]bool
 	viewed       map[uint32]string

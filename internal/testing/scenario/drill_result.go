@@ -110,6 +110,8 @@ const restartTakes = 5 * time.Second
 
 // checkResults checks the latest message of each side that has settled.
 func (p *drillPlay) checkResults() {
+	p.noteStanding()
+
 	for _, s := range p.sides() {
 		same := func(nodes []uint32) bool { return slices.Equal(nodes, s.nodes) }
 		if same(p.oracle.truths[s.nodes[0]].Members) && !slices.ContainsFunc(p.earlierSides, same) {
@@ -137,9 +139,24 @@ func (p *drillPlay) checkResults() {
 	p.twoQuorums = p.twoQuorums || p.sidesWithQuorum() > 1
 }
 
-// limited reports whether one of these nodes has sent as many messages as it may, or one that stands for the rings that
-// follow: the cluster is unstable, or its last link needs the emergency step.
+// noteStanding notes who knows of a message that stands for the rings that follow: the cluster is unstable, or its last
+// link needs the emergency step. Those are its sender, and the members of the sender's ring at that time.
+func (p *drillPlay) noteStanding() {
+	for _, m := range p.world.Messages() {
+		standing := strings.Contains(m.Text, "the cluster is unstable") || strings.Contains(m.Text, "totem.token_retransmit u32")
+		if standing && !slices.Contains(p.standing, m.Text) {
+			p.standing = append(p.standing, m.Text)
+			p.knowStanding = slices.Concat(p.knowStanding, []uint32{m.From}, p.oracle.truths[m.From].Members)
+		}
+	}
+}
+
+// limited reports whether one of these nodes knows of a standing message, or has sent as many messages as it may.
 func (p *drillPlay) limited(nodes []uint32) bool {
+	if slices.ContainsFunc(nodes, func(node uint32) bool { return slices.Contains(p.knowStanding, node) }) {
+		return true
+	}
+
 	sent := map[uint32]int{}
 	var last Message
 	for _, m := range p.world.Messages() {
@@ -152,8 +169,7 @@ func (p *drillPlay) limited(nodes []uint32) bool {
 		}
 		last = m
 
-		standing := strings.Contains(m.Text, "the cluster is unstable") || strings.Contains(m.Text, "totem.token_retransmit u32")
-		if standing || sent[m.From] >= policy.MaxMessages {
+		if sent[m.From] >= policy.MaxMessages {
 			return true
 		}
 	}
