@@ -144,7 +144,7 @@ type seenText struct {
 	since time.Time // It is zero for the first text, whose age is unknown.
 }
 
-// note returns a flaw if a text replaces another too soon.
+// note returns a flaw if a text replaces another too soon. An instruction that gains a second step is not replaced.
 func (s wordsSeen) note(place, text string, now time.Time) string {
 	const tolerance = 300 * time.Millisecond
 
@@ -154,7 +154,9 @@ func (s wordsSeen) note(place, text string, now time.Time) string {
 		s[place] = seenText{text: text}
 	case text != last.text:
 		s[place] = seenText{text, now}
-		if stayed := now.Sub(last.since); stayed < incident.FigureStays-tolerance {
+
+		gainsStep := strings.HasPrefix(strings.ToLower(text), strings.ToLower("1. "+last.text+". 2. "))
+		if stayed := now.Sub(last.since); stayed < incident.FigureStays-tolerance && !gainsStep {
 			return fmt.Sprintf("%q stayed for only %v", last.text, stayed)
 		}
 	}
