@@ -21,6 +21,10 @@ func (s *State) keepLasting(e *Evidence, i *Incident) bool {
 	line := e.lineOf(i)
 	goesOn := line != nil && i.Cause.IsLossOrDelay() && i.Removed.IsZero() && !i.LineWasRise()
 
+	if cutShort := i.Severity != OK; cutShort && k >= 0 { // A cut hides the line, and does not repair it.
+		goesOn = goesOn || s.Lasting[k].Period.Lasts
+	}
+
 	if k < 0 && (!goesOn || s.lastingAt(i.Key) != nil) {
 		return false
 	}
