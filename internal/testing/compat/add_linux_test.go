@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 )
 
 var add = flag.String("add", "", "record the last commit as the release with this `name`")
@@ -85,7 +86,7 @@ func store(t *testing.T, dir string) {
 }
 
 // storeIncident runs agents until a cut has been reported and its incident has ended. They stop in a second cut, which
-// is acknowledged, after a message has failed.
+// is acknowledged, after a rehearsal and a message that has failed.
 func (c *cluster) storeIncident(program string) {
 	c.start(program, program, program)
 	defer c.stop()
@@ -101,6 +102,10 @@ func (c *cluster) storeIncident(program string) {
 
 	c.cutOffThird()
 	pve1.must(program, "silence", "--state-dir", pve1.stateDir, "--fault", "3", "--reason", "ticket-4711")
+
+	rehearsal := migrate.Result{Source: "pve1", Target: "pve2", At: time.Now(), Rate: 30 << 10, Harmed: true, Delayed: []int{0}}
+	pve1.must("curl", "-sSf", "--unix-socket", pve1.stateDir+"/control.sock", "-X", "PUT", "-G",
+		"--data-urlencode", "result="+string(encode(c.t, rehearsal)), "http://agent/rehearsed")
 
 	c.hooksFail.Store(true)
 	test := pve1.command(program, "alerts", "test", "--config", "quorumwatch.yaml")

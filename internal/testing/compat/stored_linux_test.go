@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -208,6 +209,10 @@ func (r *reading) agent(name string) {
 		if strings.Contains(line, "ticket-4711") {
 			r.note(name, "silence lists the acknowledgement of %s", strings.Fields(line)[0])
 		}
+	}
+	for _, x := range decode[migrate.Facts](r.t, r.get(agentURL+"/api/v1/migration").body).Rehearsals {
+		r.note("state/rehearsals.json", "from %s to %s, %v did no harm, and more delayed the links %v",
+			x.Source, x.Target, x.Rate, x.Delayed)
 	}
 	r.stop()
 
