@@ -17,6 +17,7 @@ var nameFields = map[string]Kind{
 	"NodeRef.Name": Node, "MemberVotes.Name": Node, "HANode.Name": Node, "HA.Master": Node, "Node.Name": Node,
 	"Reset.Name": Node, "Restart.Node": Node, "Monitor.Name": Node, "Monitor.Node": Node, "GuestGroup.Node": Node,
 	"Offer.Node": Node, "Replica.Node": Node, "Obstacle.Node": Node, "Obstacle.Name": Other,
+	"SharedStorage.Name": Storage, "SharedStorage.Kind": Other,
 	"Volume.Storage": Storage, "Space.Name": Storage, "Demand.Bridges": Port, "Host.Bridges": Port, "CPU.Type": Other,
 	"Node.Addresses": Server, "Device.Host": Server, "Target.Address": Server,
 	"Node.Site": Site, "Site.Name": Site, "Target.Sites": Site,

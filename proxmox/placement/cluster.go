@@ -38,6 +38,9 @@ type Cluster struct {
 	Demands []Demand `json:"demands,omitempty"`
 	Offers  []Offer  `json:"offers,omitempty"`
 
+	// Storages has the shared storages, ascending by name. The Volumes of a Demand say which of them a guest uses.
+	Storages []SharedStorage `json:"storages,omitempty"`
+
 	// DeviceGuest is the id of the guest that has the hardware address of the QDevice's server, if one is known to.
 	DeviceGuest string `json:"device_guest,omitempty"`
 

@@ -27,43 +27,6 @@ type offers struct {
 	cpus cpuTypes
 }
 
-type storage struct {
-	kind   string
-	shared bool
-	nodes  []string // nil: all
-
-	// content is nil if storage.cfg leaves it to the plug-in.
-	content []string
-}
-
-// sharedKinds are shared without saying so (PVE/Storage/Plugin.pm SHARED_STORAGE).
-var sharedKinds = []string{"iscsi", "nfs", "cifs", "rbd", "cephfs", "iscsidirect", "glusterfs", "zfs", "drbd", "pbs"}
-
-// defined reports whether storage.cfg has the storage.
-func (s storage) defined() bool { return s.kind != "" }
-
-// unshared reports whether a storage is defined, and not as a shared one.
-func (s storage) unshared() bool { return s.defined() && !s.shared }
-
-// foreign reports whether it is unknown if all nodes share a storage: it is not defined, or it is of another maker's
-// plug-in, which may count as shared without saying so.
-func (s storage) foreign() bool {
-	return !s.shared && !slices.Contains(copiedKinds, s.kind)
-}
-
-// refuses reports whether storage.cfg forbids a guest's volume on the storage.
-func (s storage) refuses(kind proxmox.GuestKind, v volume) bool {
-	content := "images"
-	switch {
-	case kind == proxmox.Container:
-		content = "rootdir"
-	case strings.HasPrefix(v.name, "iso/"):
-		content = "iso"
-	}
-
-	return s.content != nil && !slices.Contains(s.content, content)
-}
-
 func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' || r == ';' })
 }
@@ -83,17 +46,7 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	}
 
 	for _, s := range parseSections(read("storage.cfg")) {
-		found := storage{kind: s.Kind, shared: isOn(s.Keys["shared"]) || slices.Contains(sharedKinds, s.Kind)}
-		if nodes := s.Keys["nodes"]; nodes != "" {
-			found.nodes = splitList(nodes)
-		}
-		if content := s.Keys["content"]; content != "" {
-			found.content = splitList(content)
-		}
-		if isOn(s.Keys["disable"]) {
-			found.nodes = []string{}
-		}
-		o.storages[s.ID] = found
+		o.storages[s.ID] = parseStorage(s)
 	}
 
 	for _, job := range parseSections(read("replication.cfg")) {
@@ -163,6 +116,7 @@ func (p *pass) readPlacement(s *proxmox.Snapshot, known map[int]guest, reported 
 		return
 	}
 
+	p.Placement.Storages = offered.sharedStorages()
 	p.Placement.Guests = offered.groupByNeeds(p.Guests, known)
 	for _, node := range offered.nodes {
 		p.Placement.Offers = append(p.Placement.Offers, reported.offer(node, p.At))

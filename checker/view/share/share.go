@@ -278,7 +278,7 @@ func withoutSizes(r *checker.Report) *checker.Report {
 	out := *r
 	out.HA = new(*r.HA)
 	out.HA.Placement = new(*r.HA.Placement)
-	out.HA.Placement.Demands, out.HA.Placement.Offers = nil, nil
+	out.HA.Placement.Demands, out.HA.Placement.Offers, out.HA.Placement.Storages = nil, nil, nil
 
 	return &out
 }
