@@ -37,7 +37,7 @@ func ParseInventory(data []byte) (*Inventory, error) {
 	}
 
 	h := &inv.Host
-	texts := slices.Concat([]string{h.Arch, h.Vendor, h.QEMU}, []string(h.Flags), h.Bridges)
+	texts := slices.Concat([]string{h.Arch, h.Vendor, h.QEMU, h.QEMUServer}, []string(h.Flags), h.Bridges)
 	for _, q := range inv.QEMUs {
 		texts = append(texts, q.Version)
 	}
@@ -120,7 +120,7 @@ func (inv *Inventory) completeDemand(d *placement.Demand) {
 
 	for i, r := range d.Replicas {
 		k := slices.IndexFunc(inv.Replicas, func(s ReplicaState) bool { return s.Guest == id && s.Node == r.Node })
-		if k < 0 {
+		if k < 0 || r.Removed {
 			continue
 		}
 
@@ -128,6 +128,11 @@ func (inv *Inventory) completeDemand(d *placement.Demand) {
 		d.Replicas[i].Known, d.Replicas[i].Failures = true, int(state.Failures)
 		if state.Synced > 0 {
 			d.Replicas[i].Synced = time.Unix(int64(state.Synced), 0)
+		}
+
+		// Most changes of a configuration add no disk, and a job that works soon ends the doubt.
+		if disk := d.NewestDisk; state.Synced > 0 && disk.At.Unix() > int64(state.Synced) {
+			d.Replicas[i].Lacks, d.Replicas[i].MayLack = disk.Seen, !disk.Seen && state.Failures > 0
 		}
 	}
 }

@@ -202,6 +202,10 @@ type MigrationConfig struct {
 
 	Insecure bool  // The guest's memory is sent without ssh.
 	Limit    int64 // bwlimit for each migration, in KiB/s; 0: none
+
+	// ReplicationApart says that replication has another network, which is ReplicationNetwork.
+	ReplicationApart   bool
+	ReplicationNetwork netip.Prefix // invalid: that of the nodes' host names
 }
 
 // Known reports whether a part was read.

@@ -5,7 +5,7 @@ import "github.com/quorumwatch/quorumwatch/proxmox/placement"
 // GiB is in bytes.
 const GiB = 1 << 30
 
-// Equip gives each guest 8 GiB, of which it uses 2, and each node 64 GiB for more guests. All nodes suit all guests.
+// Equip gives each guest 8 GiB, of which it uses 2, and each node 64 GiB for more guests, and 2 for itself. All nodes suit all guests.
 func Equip(c *placement.Cluster) {
 	c.Demands, c.Offers = nil, nil
 
@@ -20,7 +20,7 @@ func Equip(c *placement.Cluster) {
 
 	for _, n := range c.Nodes {
 		c.Offers = append(c.Offers, placement.Offer{
-			Node: n.Name, Memory: &placement.Memory{Total: 128 * GiB, Available: 64 * GiB}, CPUs: 16,
+			Node: n.Name, Memory: &placement.Memory{Total: 128 * GiB, Available: 66 * GiB}, CPUs: 16,
 			Storages: []placement.Space{{Name: "local", Total: 500 * GiB, Free: 100 * GiB}, {Name: "shared", Total: 4000 * GiB, Free: 1000 * GiB}},
 			Host: &placement.Host{
 				Arch: "x86_64", Vendor: "GenuineIntel", Flags: []string{"aes", "avx2"}, QEMU: "10.0.2",

@@ -31,6 +31,9 @@ type guest struct {
 	// crowds is NoMemory or NoSpace if HA may choose a node that has no room left for it.
 	crowds Reason
 
+	// risk is a reason for which its migration may well fail on a node that HA may choose.
+	risk Reason
+
 	// gone says that a Remedy has stopped it.
 	gone bool
 }
@@ -49,6 +52,9 @@ type choice struct {
 	open, closed []string
 
 	hosts map[string]*host
+
+	// packed is what the nodes have left after packWay.
+	packed room
 }
 
 func (c *Cluster) without(closed []string) *choice {
@@ -59,11 +65,7 @@ func (c *Cluster) without(closed []string) *choice {
 		}
 	}
 
-	demands := make(map[string]*Demand, len(c.Demands))
-	for i := range c.Demands {
-		demands[c.Demands[i].ID] = &c.Demands[i]
-	}
-
+	demands := c.DemandsByID()
 	nothing := &Needs{}
 	for _, group := range c.Guests {
 		for _, id := range group.IDs {

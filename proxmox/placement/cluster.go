@@ -184,6 +184,8 @@ const (
 	Image      Reason = "image"
 	Snapshot   Reason = "snapshot"
 	Clone      Reason = "clone"
+	Borrowed   Reason = "owner"
+	IdleDrive  Reason = "idle-drive"
 	Snippet    Reason = "snippet"
 	NotLive    Reason = "not-live"
 	Locked     Reason = "lock"

@@ -44,6 +44,23 @@ type Demand struct {
 
 	// Replicas has its replication jobs.
 	Replicas []Replica `json:"replicas,omitempty"`
+
+	// NewestDisk is when the guest got the last of the disks that its jobs copy.
+	NewestDisk Addition `json:"-"`
+
+	// CloudInit is the kind of local storage that has its cloud-init drive, as in Host. It is empty if it has none there.
+	CloudInit string `json:"cloud_init,omitempty"`
+
+	// Unchecked has the settings that may depend on the node, and with which no Offer is compared.
+	Unchecked []Gap `json:"unchecked,omitempty"`
+}
+
+// Addition is when a disk came into a configuration.
+type Addition struct {
+	At time.Time
+
+	// Seen says that the agent saw the configuration without the disk. Otherwise the disk may be older.
+	Seen bool
 }
 
 // CPU is the processor that a VM is configured to see.
@@ -101,7 +118,16 @@ type Volume struct {
 
 	// Idle says that only a migration needs it, and a start does not: it is unused, or belongs to a snapshot.
 	Idle bool `json:"idle,omitempty"`
+
+	// Thin says that it is local, and that its copy takes only the space that is in use. That is unknown.
+	Thin bool `json:"thin,omitempty"`
+
+	// Limit is the storage's own limit for the copy, in KiB/s, or NoLimit. It is 0 if that of datacenter.cfg holds.
+	Limit int64 `json:"bwlimit,omitempty"`
 }
+
+// NoLimit is the Limit of a storage that lifts the limit of datacenter.cfg.
+const NoLimit = -1
 
 // Replica is the copy that a replication job keeps on another node.
 type Replica struct {
@@ -109,6 +135,12 @@ type Replica struct {
 
 	// Disabled says that the job no longer runs, so that its copy only gets older.
 	Disabled bool `json:"disabled,omitempty"`
+
+	// Removed says that the job is marked for removal. Its state and its copy no longer count.
+	Removed bool `json:"removed,omitempty"`
+
+	// Rate is the job's limit in KiB/s, or 0.
+	Rate int64 `json:"rate,omitempty"`
 
 	// Known says that the guest's node has told the state of the job. Otherwise the fields below are zero.
 	Known bool `json:"known"`
@@ -118,4 +150,18 @@ type Replica struct {
 
 	// Failures is the number of runs that have failed since.
 	Failures int `json:"failures,omitempty"`
+
+	// Lacks says that the guest has got a disk since Synced, and MayLack that it may have.
+	Lacks   bool `json:"lacks_disk,omitempty"`
+	MayLack bool `json:"may_lack_disk,omitempty"`
+}
+
+// DemandsByID returns the Demands by their ids.
+func (c *Cluster) DemandsByID() map[string]*Demand {
+	demands := make(map[string]*Demand, len(c.Demands))
+	for i := range c.Demands {
+		demands[c.Demands[i].ID] = &c.Demands[i]
+	}
+
+	return demands
 }

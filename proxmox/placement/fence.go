@@ -46,7 +46,7 @@ func (c *Cluster) Reserve(lost []string) (r Reserve) {
 	ch := c.without(lost)
 	free := ch.room()
 	for _, node := range ch.open {
-		r.Available += max(free[resource{node, ""}], 0)
+		r.Available += max(free[resource{node: node}], 0)
 	}
 
 	guests := slices.DeleteFunc(slices.Clone(ch.guests), func(g *guest) bool { return !g.active() || !slices.Contains(lost, g.Node) })

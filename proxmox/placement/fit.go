@@ -19,6 +19,24 @@ const (
 	NoReplica Reason = "replica"
 	NoSpace   Reason = "space"
 	NoMemory  Reason = "memory"
+
+	JobRemoved Reason = "job-removed"
+	NewDisk    Reason = "new-disk"
+)
+
+// The reasons that are only ever the fact of a Gap, or of a fate that is unknown.
+const (
+	FailedJob   Reason = "replication"
+	DisabledJob Reason = "job-disabled"
+	OldMachine  Reason = "machine"
+	OldServer   Reason = "qemu-server"
+	OtherVendor Reason = "cpu-vendor"
+	ThinDisk    Reason = "thin-disk"
+	Leftover    Reason = "leftover"
+
+	HugePages Reason = "hugepages"
+	NUMA      Reason = "numa"
+	Setting   Reason = "setting"
 )
 
 // Obstacle is why a guest does not arrive. The zero value means that nothing is known to keep it from that.
@@ -43,6 +61,20 @@ type Gap struct {
 
 	// Node is the target. It is empty if the unknown fact is one of the guest.
 	Node string `json:"node,omitempty"`
+
+	// Name is the key of a Setting.
+	Name string `json:"name,omitempty"`
+}
+
+// riskAmong returns the first fact with which a migration may well fail, or "". Other gaps are only facts that nobody has seen.
+func riskAmong(gaps []Gap) Reason {
+	for _, gap := range gaps {
+		if gap.Fact == FailedJob || gap.Fact == OldMachine {
+			return gap.Fact
+		}
+	}
+
+	return ""
 }
 
 // withGaps adds the gaps that a list lacks.
@@ -147,6 +179,11 @@ func (ch *choice) try(g *guest, node string, w way) *trial {
 		t.checkCPUs()
 		t.checkCPUType()
 		t.checkQEMU()
+		t.checkReceiver()
+		t.checkCloudInit()
+	}
+	if t.way == byMigration {
+		t.checkJob(!g.container())
 	}
 	t.checkVolumes()
 	t.checkBridges()
@@ -162,7 +199,7 @@ func (t *trial) refuse(o Obstacle) {
 }
 
 // doubt notes that a fact of the target is unknown.
-func (t *trial) doubt(fact Reason) { t.gaps = withGaps(t.gaps, Gap{fact, t.to.Node}) }
+func (t *trial) doubt(fact Reason) { t.gaps = withGaps(t.gaps, Gap{Fact: fact, Node: t.to.Node}) }
 
 func (t *trial) checkArch() {
 	own, other := cmp.Or(t.from.Host.Arch, t.Arch), t.to.Host.Arch
@@ -211,36 +248,79 @@ func (t *trial) checkCPUType() {
 }
 
 // checkQEMU follows config_to_command, which refuses a machine type that is newer than QEMU. A live migration keeps the
-// type with which the VM was started (QemuMigrate.pm prepare).
+// type with which the VM was started (QemuMigrate.pm prepare). That may be older than its QEMU, if it came from another node.
 func (t *trial) checkQEMU() {
 	if t.Machine == "" && !t.live {
 		return
 	}
 
-	needed, certain := cmp.Or(t.Machine, t.QEMU), true
-	if needed == "" {
-		needed, certain = t.from.Host.QEMU, false // The VM may be older than the installed version.
-	}
-
-	switch installed := t.to.Host.QEMU; {
+	switch needed, installed := cmp.Or(t.Machine, t.QEMU, t.from.Host.QEMU), t.to.Host.QEMU; {
 	case needed == "" || installed == "":
 		t.doubt(OldQEMU)
 	case slices.Compare(release(installed), release(needed)) >= 0:
-	case certain:
+	case t.Machine != "":
 		t.refuse(Obstacle{Reason: OldQEMU, Name: needed})
 	default:
-		t.doubt(OldQEMU)
+		t.doubt(OldMachine)
 	}
 }
 
-// release returns the first two numbers of a version, which are those of its newest machine type.
-func release(version string) []int {
-	major, rest, _ := strings.Cut(version, ".")
-	minor, _, _ := strings.Cut(rest, ".")
-	first, _ := strconv.Atoi(major) // What is no number is older than all.
-	second, _ := strconv.Atoi(minor)
+// numbers returns the parts of a version. What is no number is older than all.
+func numbers(version string) (all []int) {
+	for part := range strings.SplitSeq(version, ".") {
+		n, _ := strconv.Atoi(part)
+		all = append(all, n)
+	}
 
-	return []int{first, second}
+	return all
+}
+
+// release returns the first two numbers of a version, which are those of its newest machine type.
+func release(version string) []int { return append(numbers(version), 0)[:2] }
+
+// checkReceiver looks for differences with which Proxmox VE does not guarantee a live migration. An older qemu-server may
+// not know the options that the source passes, such as nets-host-mtu (QemuMigrate.pm).
+func (t *trial) checkReceiver() {
+	if !t.live {
+		return
+	}
+
+	from, to := t.from.Host, t.to.Host
+	if t.CPU.Base != "" && from.Vendor != "" && to.Vendor != from.Vendor {
+		t.doubt(OtherVendor)
+	}
+
+	older := from.QEMUServer == "" || slices.Compare(numbers(to.QEMUServer), numbers(from.QEMUServer)) < 0
+	if older && to.QEMUServer != from.QEMUServer {
+		t.doubt(OldServer)
+	}
+}
+
+// checkCloudInit looks for a local cloud-init drive that a fence or a failed migration has left on the target. A migration
+// gives other volumes a new name there, but fails for this one (QemuMigrate.pm sync_offline_local_volumes).
+func (t *trial) checkCloudInit() {
+	if t.CloudInit == "" || t.way != byMigration {
+		return
+	}
+
+	number, _ := strconv.Atoi(strings.TrimPrefix(t.ID, "vm:")) // No guest has the number 0.
+	if present, listed := t.to.Host.CloudInits[t.CloudInit]; !listed || slices.Contains(present, number) {
+		t.doubt(Leftover)
+	}
+}
+
+// checkJob looks at the replication job to the target. A migration runs it first, even if it is disabled, and fails with it
+// (QemuMigrate.pm prepare and handle_replication, LXC/Migrate.pm phase1).
+func (t *trial) checkJob(vm bool) {
+	switch job := t.replicaOn(t.to.Node); {
+	case job.Removed && vm:
+		t.refuse(Obstacle{Reason: JobRemoved})
+	case job.Node == "", job.Removed:
+	case !job.Known:
+		t.doubt(NoReplica)
+	case job.Failures > 0:
+		t.doubt(FailedJob)
+	}
 }
 
 // replicaOn returns the replication job of a guest to a node, or the zero value.
@@ -254,10 +334,9 @@ func (d *Demand) replicaOn(node string) Replica {
 
 func (t *trial) checkVolumes() {
 	replica := t.replicaOn(t.to.Node)
-	copied := !replica.Synced.IsZero()
 
 	for _, v := range t.Volumes {
-		travels := v.Local && t.way == byMigration && !(v.Replicated && copied)
+		travels := v.Local && t.way == byMigration && !(v.Replicated && !replica.Synced.IsZero())
 		if v.Idle && !travels {
 			continue
 		}
@@ -265,19 +344,36 @@ func (t *trial) checkVolumes() {
 		t.checkStorage(v, travels)
 
 		switch {
-		case t.way == byMigration, !v.Replicated, copied:
-		case replica.Node != "" && !replica.Known:
-			t.doubt(NoReplica)
-		default:
-			t.refuse(Obstacle{Reason: NoReplica})
+		case !v.Replicated:
+		case t.way == byRecovery:
+			t.checkReplica(replica)
+		case replica.Lacks:
+			t.doubt(NoSpace) // The job copies the new disk first.
 		}
+	}
+}
+
+// checkReplica looks at the copy from which a guest starts after a fence. HA does not look at the job, so it also starts
+// from the old copy of a disabled one (HA/Manager.pm next_state_recovery).
+func (t *trial) checkReplica(r Replica) {
+	switch {
+	case r.Node != "" && !r.Known && !r.Removed:
+		t.doubt(NoReplica)
+	case r.Synced.IsZero():
+		t.refuse(Obstacle{Reason: NoReplica})
+	case r.Lacks:
+		t.refuse(Obstacle{Reason: NewDisk})
+	case r.MayLack:
+		t.doubt(NewDisk)
+	case r.Disabled:
+		t.doubt(DisabledJob)
 	}
 }
 
 // checkStorage looks for the storage of a volume. One that travels also takes space there.
 func (t *trial) checkStorage(v Volume, travels bool) {
 	if travels {
-		t.load = t.load.plus(load{space: map[string]int64{v.Storage: v.Size}})
+		t.load = t.load.plus(loadOf(v))
 	}
 
 	switch i := slices.IndexFunc(t.to.Storages, func(s Space) bool { return s.Name == v.Storage }); {
@@ -350,10 +446,17 @@ func (g *guest) obstacle(w way, reason Reason) Obstacle {
 	return Obstacle{Reason: reason}
 }
 
-// gapsOn returns what is unknown about a guest on any of some nodes.
+// gapsOn returns what is unknown about a guest on any of some nodes, after packWay.
 func (ch *choice) gapsOn(g *guest, nodes []string, w way) (all []Gap) {
 	for _, node := range nodes {
-		all = withGaps(all, ch.try(g, node, w).gaps...)
+		t := ch.try(g, node, w)
+		if node == g.planned() && ch.packed.overdrawn(node, t.load) == NoSpace {
+			t.doubt(ThinDisk)
+		}
+		all = withGaps(all, t.gaps...)
+	}
+	if len(nodes) > 0 && g.demand != nil {
+		all = withGaps(all, g.demand.Unchecked...)
 	}
 
 	return all

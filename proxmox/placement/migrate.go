@@ -54,7 +54,7 @@ type Plan struct {
 	// Moves has the guests by their numbers.
 	Moves []Move
 
-	// Left has the memory that stays available on each target that takes guests, if that is known.
+	// Left has the memory that stays available for guests on each target that takes guests, if that is known.
 	Left map[string]int64
 }
 
@@ -88,7 +88,7 @@ func (c *Cluster) Migrate(r Request) Plan {
 	for _, g := range guests {
 		ch.narrow(g, byMigration, free)
 	}
-	left := ch.packWay(guests, byMigration, free, func(g *guest) []string {
+	ch.packWay(guests, byMigration, free, func(g *guest) []string {
 		nodes, _ := ch.byHand(g, online)
 		return nodes
 	})
@@ -98,7 +98,7 @@ func (c *Cluster) Migrate(r Request) Plan {
 		plan.Moves = append(plan.Moves, ch.moveByHand(g, online))
 	}
 	for _, node := range ch.open {
-		if bytes, known := left[resource{node, ""}]; known {
+		if bytes, known := ch.packed[resource{node: node}]; known {
 			plan.Left[node] = max(bytes, 0)
 		}
 	}
@@ -200,8 +200,7 @@ func (ch *choice) moveByHand(g *guest, online []string) Move {
 		return m
 	}
 
-	t := ch.try(g, m.To, byMigration)
-	m.Fate, m.Gaps, m.Copy = Restart, t.gaps, t.load.copied()
+	m.Fate, m.Gaps, m.Copy = Restart, ch.gapsOn(g, []string{m.To}, byMigration), ch.try(g, m.To, byMigration).load.copied()
 	if !g.container() {
 		m.Fate = Live
 	}

@@ -29,7 +29,8 @@ func TestMigrateReasons(t *testing.T) {
 			c.Demands = append(c.Demands, Demand{ID: "vm:101", Memory: 12 * gib})
 		},
 
-		"QEMU version on b":                     func(c *Cluster) { c.Demands[0].QEMU, c.Offers[1].Host.QEMU = "", "9.2.0" },
+		"QEMU version on b":                     func(c *Cluster) { c.Offers[1].Host.QEMU = "" },
+		"the older QEMU on b":                   func(c *Cluster) { c.Demands[0].QEMU, c.Offers[1].Host.QEMU = "", "9.2.0" },
 		"disk space on b":                       func(c *Cluster) { c.Demands[0].Volumes = []Volume{{Storage: "local", Local: true, Unsized: true}} },
 		"the configuration":                     func(c *Cluster) { c.Demands = nil },
 		"an HA rule that names a stopped guest": func(c *Cluster) { c.Apart = [][]string{{"vm:100", "vm:999"}} },
@@ -41,7 +42,7 @@ func TestMigrateReasons(t *testing.T) {
 		}
 		for _, n := range c.Nodes {
 			c.Offers = append(c.Offers, Offer{
-				Node: n.Name, Memory: &Memory{Available: 16 * gib}, CPUs: 8, Storages: []Space{{Name: "local", Total: gib, Free: gib}},
+				Node: n.Name, Memory: &Memory{Available: 17 * gib}, CPUs: 8, Storages: []Space{{Name: "local", Total: gib, Free: gib}},
 				Host: &Host{Arch: "x86_64", Vendor: "GenuineIntel", Flags: []string{"aes"}, QEMU: "10.0.0"},
 			})
 		}

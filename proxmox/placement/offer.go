@@ -31,6 +31,14 @@ type Memory struct {
 	Cache int64 `json:"cache,omitempty"`
 }
 
+// forGuests returns what more guests may take. The node keeps a part for its own programs, and for what QEMU needs besides
+// the memory of each VM.
+func (m *Memory) forGuests() int64 {
+	const least, share = 1 << 30, 64
+
+	return m.Available + m.Cache - max(least, m.Total/share)
+}
+
 // Space is a storage that is active on a node.
 type Space struct {
 	Name string `json:"name"`
@@ -51,6 +59,12 @@ type Host struct {
 
 	// QEMU is the installed version, such as "10.0.2".
 	QEMU string `json:"qemu,omitempty"`
+
+	// QEMUServer is the installed version of Proxmox VE's package qemu-server, such as "9.2.6".
+	QEMUServer string `json:"qemu_server,omitempty"`
+
+	// CloudInits has the numbers of the guests with a cloud-init drive on the node, for each kind of storage that it could list.
+	CloudInits map[string][]int `json:"cloud_inits,omitempty"`
 
 	// Bridges has the bridges and virtual networks that exist, in ascending order. It counts only with BridgesKnown.
 	Bridges      []string `json:"bridges,omitempty"`

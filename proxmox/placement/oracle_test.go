@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -19,12 +20,16 @@ const gib = 1 << 30
 type worldNode struct {
 	name        string
 	maintenance bool
-	free        int64
+	free        int64 // for guests. The node needs 4 GiB more for itself.
 	cpus        int
 	generation  int // of the CPU. Each has the flags of the earlier ones.
 	qemu        int // 9 is 9.2, and 10 is 10.2.
 	bridges     []string
 	space       map[string]int64 // of the active storages
+
+	amd, hugePages bool
+	server         int   // the version of qemu-server
+	leftovers      []int // the guests whose cloud-init drive lies there
 
 	// silent says that no agent runs there, and mute that pvestatd has not reported.
 	silent, mute bool
@@ -43,6 +48,14 @@ type worldGuest struct {
 	synced, locked  bool
 	allowed         []string // by a strict rule
 	partner, enemy  string
+
+	// used is the part of a thin disk that takes space, and 0 for another disk.
+	used int64
+
+	// job is the state of its replication: "", failing, disabled, removed, or lacking a disk.
+	job string
+
+	huge, cloudInit bool
 }
 
 type world struct {
@@ -52,7 +65,8 @@ type world struct {
 
 func pick[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
-// newWorld generates a cluster whose nodes n0 and n1 have the guests. With gaps, some nodes do not tell all.
+// newWorld generates a cluster whose nodes n0 and n1 have the guests. With gaps, some nodes do not tell all, and
+// some guests depend on what no node tells.
 func newWorld(seed uint64, gaps bool) *world {
 	r := rand.New(rand.NewPCG(seed, 105))
 	rarely := func() bool { return r.IntN(8) == 0 }
@@ -71,6 +85,10 @@ func newWorld(seed uint64, gaps bool) *world {
 		if i >= 2 && rarely() {
 			delete(n.space, pick(r, "zfs", "nfs"))
 		}
+		if gaps {
+			n.amd, n.hugePages, n.server = rarely(), !rarely(), pick(r, 1, 2, 2, 2)
+			n.leftovers = []int{100 + r.IntN(4)}
+		}
 		w.nodes = append(w.nodes, n)
 	}
 
@@ -86,7 +104,10 @@ func newWorld(seed uint64, gaps bool) *world {
 			g.cpu = pick(r, GenericCPU, GenericCPU, HostCPU)
 			if rarely() {
 				g.pinned = g.machine
+			} else if !gaps {
+				g.machine = 9
 			}
+			g.huge, g.cloudInit = gaps && rarely(), gaps && g.storage == "zfs" && r.IntN(2) == 0
 			if gaps && rarely() {
 				g.cpu = NamedCPU
 			}
@@ -94,6 +115,13 @@ func newWorld(seed uint64, gaps bool) *world {
 		}
 		if g.storage == "zfs" && r.IntN(2) == 0 {
 			g.replica, g.synced = pick(r, w.nodes[2:]...).name, !rarely()
+		}
+		if gaps && g.replica != "" {
+			g.job = pick(r, "", "", "failing", "disabled", "removed", "lacking")
+			g.synced = g.synced && g.job != "removed"
+		}
+		if gaps && g.storage == "zfs" && r.IntN(2) == 0 {
+			g.used, g.disk = g.disk, g.disk*pick[int64](r, 1, 1, 4)
 		}
 		w.addRule(r, g)
 		w.guests = append(w.guests, g)
@@ -155,6 +183,7 @@ func (w *world) start(g *worldGuest, n *worldNode) string {
 		"bridge":      !slices.Contains(n.bridges, g.bridge),
 		"storage":     !active,
 		"memory":      g.memory > n.free,
+		"huge pages":  g.huge && !n.hugePages,
 	} {
 		if fails {
 			return reason
@@ -171,6 +200,7 @@ func (w *world) start(g *worldGuest, n *worldNode) string {
 func (w *world) migrate(id, to string, forced bool) string {
 	g, n := w.guest(id), w.node(to)
 	copies := g.storage == "zfs" && (g.replica != to || !g.synced)
+	from, size := w.node(g.node), cmp.Or(g.used, g.disk)
 
 	switch {
 	case g.locked:
@@ -179,13 +209,19 @@ func (w *world) migrate(id, to string, forced bool) string {
 		return "state"
 	case g.vm && g.replica != "" && g.replica != to && !forced:
 		return "replication"
-	case copies && g.disk > n.space["zfs"]:
+	case g.vm && (n.amd != from.amd || n.server < from.server):
+		return "receiver"
+	case g.replica == to && (g.job == "failing" || g.job == "removed" && g.vm):
+		return "job"
+	case g.cloudInit && slices.ContainsFunc(n.leftovers, func(number int) bool { return fmt.Sprint("vm:", number) == id }):
+		return "leftover"
+	case copies && size > n.space["zfs"]:
 		return "space"
 	}
 
 	why := w.start(g, n)
 	if why == "" && copies {
-		n.space["zfs"] -= g.disk
+		n.space["zfs"] -= size
 	}
 
 	return why
@@ -218,7 +254,7 @@ func (w *world) told() *Cluster {
 
 		o := Offer{Node: n.name}
 		if !n.mute {
-			o.Memory, o.CPUs = &Memory{Total: 256 * gib, Available: n.free / 2, Cache: n.free / 2}, n.cpus
+			o.Memory, o.CPUs = &Memory{Total: 256 * gib, Available: n.free/2 + 4*gib, Cache: n.free / 2}, n.cpus
 			o.Storages = []Space{{Name: "local", Total: gib}}
 			for name, free := range n.space {
 				o.Storages = append(o.Storages, Space{Name: name, Total: 2000 * gib, Free: free})
@@ -226,12 +262,14 @@ func (w *world) told() *Cluster {
 		}
 		if !n.silent {
 			o.Host = &Host{Arch: "x86_64", Flags: flagsOf(n.generation), QEMU: fmt.Sprint(n.qemu, ".2.0"), Bridges: n.bridges, BridgesKnown: true}
+			o.Host.Vendor = map[bool]string{false: "GenuineIntel", true: "AuthenticAMD"}[n.amd]
+			o.Host.QEMUServer, o.Host.CloudInits = fmt.Sprint("9.0.", 8+n.server), map[string][]int{"zfs": n.leftovers}
 		}
 		c.Offers = append(c.Offers, o)
 	}
 
 	for _, g := range w.guests {
-		c.Guests, c.Demands = append(c.Guests, g.group()), append(c.Demands, g.demand())
+		c.Guests, c.Demands = append(c.Guests, g.group()), append(c.Demands, g.demand(w.node(g.node)))
 		if g.allowed != nil {
 			c.Affinities = append(c.Affinities, Affinity{Guests: []string{g.id}, Nodes: []Rank{{Node: g.allowed[0]}, {Node: g.allowed[1]}}, Strict: true})
 		}
@@ -261,13 +299,22 @@ func (g *worldGuest) group() Group {
 	return Group{s, []string{g.id}}
 }
 
-func (g *worldGuest) demand() Demand {
+func (g *worldGuest) demand(home *worldNode) Demand {
 	d := Demand{
 		ID: g.id, Memory: g.memory, CPUs: g.cores, Bridges: []string{g.bridge}, CPU: CPU{Type: fmt.Sprint(g.cpu, g.generation), Base: g.cpu},
-		Volumes: []Volume{{Storage: g.storage, Size: g.disk, Local: g.storage == "zfs", Replicated: g.replica != ""}},
+		Volumes: []Volume{{Storage: g.storage, Size: g.disk, Local: g.storage == "zfs", Replicated: g.replica != "", Thin: g.used > 0}},
 	}
 	if g.vm {
 		d.QEMU = fmt.Sprint(g.machine, ".2.0")
+	}
+	if g.vm && home.server > 0 { // It may have come from a node with an older QEMU, and kept its machine type.
+		d.QEMU = fmt.Sprint(home.qemu, ".2.0")
+	}
+	if g.huge {
+		d.Unchecked = []Gap{{Fact: HugePages}}
+	}
+	if g.cloudInit {
+		d.CloudInit = "zfs"
 	}
 	if g.pinned > 0 {
 		d.Machine = fmt.Sprint(g.pinned, ".2")
@@ -276,7 +323,10 @@ func (g *worldGuest) demand() Demand {
 		d.CPU.Flags = flagsOf(g.generation)
 	}
 	if g.replica != "" {
-		d.Replicas = []Replica{{Node: g.replica, Known: true}}
+		d.Replicas = []Replica{{Node: g.replica, Known: true, Disabled: g.job == "disabled", Removed: g.job == "removed", Lacks: g.job == "lacking"}}
+	}
+	if g.job == "failing" {
+		d.Replicas[0].Failures = 1
 	}
 	if g.synced {
 		d.Replicas[0].Synced = time.Unix(1e9, 0)
@@ -306,7 +356,7 @@ func eachWorld(t *testing.T, check func(seed uint64, w *world, gaps bool)) {
 // TestMigrateAgainstWorld: each guest that is promised arrives, and a first fit moves no more.
 func TestMigrateAgainstWorld(t *testing.T) {
 	var promised, doubted, beyondFirstFit int
-	refused := map[Reason]int{}
+	refused, doubts := map[Reason]int{}, map[Reason]int{}
 
 	eachWorld(t, func(seed uint64, w *world, gaps bool) {
 		firstFit := w.firstFit(w.targets())
@@ -326,6 +376,7 @@ func TestMigrateAgainstWorld(t *testing.T) {
 			switch why := w.migrate(m.ID, m.To, false); {
 			case len(m.Gaps) > 0 && gaps:
 				doubted++
+				doubts[m.Gaps[0].Fact]++
 			case len(m.Gaps) > 0, why != "":
 				t.Errorf("seed %d: %+v fails for %q", seed, m, why)
 			default:
@@ -347,9 +398,14 @@ func TestMigrateAgainstWorld(t *testing.T) {
 	})
 
 	t.Logf("%d promised, %d doubted, refused %v; better than a first fit in %d clusters", promised, doubted, refused, beyondFirstFit)
-	for _, reason := range []Reason{OtherCPU, FewCPUs, OldQEMU, Inactive, NoBridge, NoReplica, NoSpace, NoMemory, Rule, Locked} {
+	for _, reason := range []Reason{OtherCPU, FewCPUs, OldQEMU, Inactive, NoBridge, NoReplica, NoSpace, NoMemory, Rule, Locked, JobRemoved} {
 		if refused[reason] == 0 {
 			t.Errorf("no guest was refused for the reason %q", reason)
+		}
+	}
+	for _, fact := range []Reason{FailedJob, OldMachine, OldServer, OtherVendor, ThinDisk, Leftover, HugePages} {
+		if doubts[fact] == 0 {
+			t.Errorf("no guest was doubted for the fact %q", fact)
 		}
 	}
 }
@@ -379,6 +435,14 @@ func TestStopAgainstWorld(t *testing.T) {
 	eachWorld(t, func(seed uint64, w *world, _ bool) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		all := w.told().Stop(sources)
+
+		for _, p := range all {
+			g := w.guest(p.ID)
+			guess := map[Reason]bool{NoSpace: g.used > 0, OldQEMU: g.pinned == 0, OldMachine: true, FailedJob: true}
+			if p.Remedy.Action == Stop && guess[p.Reason] {
+				t.Errorf("seed %d: %+v is stopped on a guess", seed, p)
+			}
+		}
 
 		// A guest that HA tries to move without a promise may take the room of others, and is a condition.
 		if slices.ContainsFunc(all, func(p Prospect) bool { return p.Maintenance == Unknown && p.Remedy.Action == 0 }) {
@@ -433,7 +497,7 @@ func TestReserveAgainstWorld(t *testing.T) {
 			}
 
 			why := "no node or no copy"
-			if to != "" && (g.storage == "nfs" || g.replica == to && g.synced) {
+			if to != "" && (g.storage == "nfs" || g.replica == to && g.synced && g.job != "lacking") {
 				why = w.start(g, w.node(to))
 			}
 

@@ -10,17 +10,33 @@ import (
 type load struct {
 	memory int64
 
-	// space is by the name of the storage.
-	space map[string]int64
+	space map[share]int64
+}
+
+// share is the space of a storage, counted in one of two ways: with thin disks as if they were empty, or as if they were full.
+// Only the first refuses a guest.
+type share struct {
+	storage string
+	full    bool
+}
+
+// loadOf returns the load of a volume that is copied.
+func loadOf(v Volume) load {
+	l := load{space: map[share]int64{{v.Storage, true}: v.Size}}
+	if !v.Thin {
+		l.space[share{v.Storage, false}] = v.Size
+	}
+
+	return l
 }
 
 func (l load) plus(other load) load {
 	sum := load{memory: l.memory + other.memory, space: maps.Clone(l.space)}
-	for name, size := range other.space {
+	for s, size := range other.space {
 		if sum.space == nil {
-			sum.space = map[string]int64{}
+			sum.space = map[share]int64{}
 		}
-		sum.space[name] += size
+		sum.space[s] += size
 	}
 
 	return sum
@@ -28,8 +44,10 @@ func (l load) plus(other load) load {
 
 // copied returns the size of all disks that have to be copied.
 func (l load) copied() (bytes int64) {
-	for _, size := range l.space {
-		bytes += size
+	for s, size := range l.space {
+		if s.full {
+			bytes += size
+		}
 	}
 
 	return bytes
@@ -39,7 +57,10 @@ func (l load) copied() (bytes int64) {
 type room map[resource]int64
 
 // resource is a storage of a node, or without one its memory.
-type resource struct{ node, storage string }
+type resource struct {
+	node string
+	share
+}
 
 // room returns what the open nodes have, less what HA is already moving there.
 func (ch *choice) room() room {
@@ -47,11 +68,11 @@ func (ch *choice) room() room {
 	for _, node := range ch.open {
 		h := ch.host(node)
 		if h.Memory != nil {
-			r[resource{node, ""}] = h.Memory.Available + h.Memory.Cache
+			r[resource{node: node}] = h.Memory.forGuests()
 		}
 		for _, s := range h.Storages {
 			if s.Total > 0 {
-				r[resource{node, s.Name}] = s.Free
+				r[resource{node, share{s.Name, false}}], r[resource{node, share{s.Name, true}}] = s.Free, s.Free
 			}
 		}
 	}
@@ -67,25 +88,43 @@ func (ch *choice) room() room {
 
 // lacks returns what a node has too little of for a load.
 func (r room) lacks(node string, l load) (o Obstacle) {
-	for name, size := range l.space {
-		if left, known := r[resource{node, name}]; known && size > left && (o.Name == "" || name < o.Name) {
-			o = Obstacle{Reason: NoSpace, Node: node, Name: name, Need: size, Have: max(left, 0)}
+	for s, size := range l.space {
+		if left, short := r.short(resource{node, s}, size); short && !s.full && (o.Name == "" || s.storage < o.Name) {
+			o = Obstacle{Reason: NoSpace, Node: node, Name: s.storage, Need: size, Have: left}
 		}
 	}
-	if left, known := r[resource{node, ""}]; known && l.memory > max(left, 0) && o.Reason == "" {
-		o = Obstacle{Reason: NoMemory, Node: node, Need: l.memory, Have: max(left, 0)}
+	if left, short := r.short(resource{node: node}, l.memory); short && o.Reason == "" {
+		o = Obstacle{Reason: NoMemory, Node: node, Need: l.memory, Have: left}
 	}
 
 	return o
 }
 
+// short returns what is left of a resource, and whether that is known to be less than a size.
+func (r room) short(what resource, size int64) (int64, bool) {
+	left, known := r[what]
+
+	return max(left, 0), known && size > max(left, 0)
+}
+
+// holds reports whether a node has space for a load even if all thin disks are full.
+func (r room) holds(node string, l load) bool {
+	for s, size := range l.space {
+		if _, short := r.short(resource{node, s}, size); short {
+			return false
+		}
+	}
+
+	return true
+}
+
 // overdrawn returns the reason if more was taken than a node has of something that a load needs, and otherwise "".
 func (r room) overdrawn(node string, l load) Reason {
-	if l.memory > 0 && r[resource{node, ""}] < 0 {
+	if l.memory > 0 && r[resource{node: node}] < 0 {
 		return NoMemory
 	}
-	for name := range l.space {
-		if r[resource{node, name}] < 0 {
+	for s := range l.space {
+		if r[resource{node, s}] < 0 {
 			return NoSpace
 		}
 	}
@@ -103,9 +142,9 @@ func (r room) change(node string, l load, sign int64) {
 		}
 	}
 
-	add(resource{node, ""}, l.memory)
-	for name, size := range l.space {
-		add(resource{node, name}, size)
+	add(resource{node: node}, l.memory)
+	for s, size := range l.space {
+		add(resource{node, s}, size)
 	}
 }
 
@@ -212,7 +251,7 @@ type heuristic struct {
 // heuristics returns them in the order of preference. The first copies least and spreads the guests. The others often
 // find room where it does not: best fit, and first fit in three orders.
 func heuristics() []heuristic {
-	left := func(r room, o *option) int64 { return r[resource{o.node, ""}] }
+	left := func(r room, o *option) int64 { return r[resource{node: o.node}] }
 
 	asGiven := func(_, _ *bundle) int { return 0 }
 	largest := func(a, b *bundle) int { return cmp.Compare(b.memory(), a.memory()) }
@@ -237,9 +276,11 @@ func (h heuristic) fill(bundles []*bundle, free room) (left room, placed, sure i
 	}
 
 	for _, b := range slices.SortedStableFunc(slices.Values(bundles), h.order) {
+		isSure := func(o *option) bool { return o.sure && left.holds(o.node, o.load) }
+
 		for i := range b.options {
 			o := &b.options[i]
-			improves := b.chosen == nil || o.sure == b.chosen.sure && h.better(left, o, b.chosen) < 0
+			improves := b.chosen == nil || cmp.Or(compareBools(isSure(b.chosen), isSure(o)), h.better(left, o, b.chosen)) < 0
 			if improves && b.blocked(o, left).Reason == "" {
 				b.chosen = o
 			}
@@ -248,11 +289,11 @@ func (h heuristic) fill(bundles []*bundle, free room) (left room, placed, sure i
 			continue
 		}
 
-		left.take(b.chosen.node, b.chosen.load)
-		placed += len(b.guests)
-		if b.chosen.sure {
+		if isSure(b.chosen) {
 			sure += len(b.guests)
 		}
+		placed += len(b.guests)
+		left.take(b.chosen.node, b.chosen.load)
 	}
 
 	return left, placed, sure
@@ -281,8 +322,8 @@ func pack(bundles []*bundle, free room) room {
 }
 
 // packWay is pack for guests that go one way. It leaves no node in the Reach of those that find no room.
-func (ch *choice) packWay(guests []*guest, w way, free room, nodesOf func(*guest) []string) room {
-	left := pack(ch.bundles(guests, w, nodesOf), free)
+func (ch *choice) packWay(guests []*guest, w way, free room, nodesOf func(*guest) []string) {
+	ch.packed = pack(ch.bundles(guests, w, nodesOf), free)
 
 	for _, g := range guests {
 		// HA's own rules are weighed elsewhere, where the order of its choices is open.
@@ -291,8 +332,6 @@ func (ch *choice) packWay(guests []*guest, w way, free room, nodesOf func(*guest
 			g.narrowed[w] = o
 		}
 	}
-
-	return left
 }
 
 // worstCase returns what is left if each guest goes to all of its nodes at once. A node that is not overdrawn then has

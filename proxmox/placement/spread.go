@@ -18,6 +18,10 @@ func (ch *choice) makeRoom(stopping []string) {
 	}
 	ch.packWay(guests, byMigration, free, func(g *guest) []string { return ch.exits(g, stopping) })
 	ch.spread(guests, stopping, free)
+
+	for _, g := range guests {
+		g.risk = riskAmong(ch.gapsOn(g, g.needs.Move.among(ch.candidates(g).likely), byMigration))
+	}
 }
 
 // exits returns the nodes on which a guest may end when its node is emptied.

@@ -257,6 +257,8 @@ func (ch *choice) move(g *guest, c candidates) (Fate, Reason) {
 		return Unknown, reason
 	case g.crowds != "":
 		return Unknown, g.crowds
+	case g.risk != "":
+		return Unknown, g.risk
 	case g.container():
 		return Restart, ""
 	}
@@ -271,7 +273,7 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 	}
 
 	c := ch.candidates(g)
-	fate, _ := ch.move(g, c)
+	fate, reason := ch.move(g, c)
 
 	// No guest is stopped because the agent has not read its configuration, or does not know its kind of storage.
 	unjudged := g.needs.Move.Doubt == Unread || g.needs.Foreign
@@ -280,11 +282,13 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 	}
 
 	to := ch.destination(g, c, stopping)
+	mayArrive := g.crowds != "" || reason == g.risk
+
 	switch {
-	case to != "" && (g.crowds != "" || !g.needs.Cold && g.needs.Move.Limit == NoMemory):
+	case mayArrive && (to == "" || riskAmong(ch.gapsOn(g, []string{to}, byMigration)) != ""):
+		return Remedy{} // No node is better than HA's choice, and a doubt is no reason to stop it.
+	case mayArrive, to != "" && !g.needs.Cold && g.needs.Move.Limit == NoMemory:
 		return Remedy{Action: Visit, To: to}
-	case g.crowds != "":
-		return Remedy{} // It may well arrive, which is no reason to stop it.
 	case to != "":
 		if g.needs.Cold || g.container() {
 			return Remedy{Action: Relocate, To: to}

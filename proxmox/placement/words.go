@@ -17,6 +17,10 @@ var reasonWords = map[Reason]string{
 	Image:      "local CD image",
 	Snapshot:   "snapshot on local storage",
 	Clone:      "linked clone on local storage",
+	Borrowed:   "local disk that is named after another guest",
+	IdleDrive:  "drive of the host in a snapshot or a pending change",
+	FailedJob:  "its replication fails",
+	OldMachine: "HA may choose a node with an older QEMU",
 	Snippet:    "local snippet, which other nodes may lack",
 	Storage:    "storage that other nodes lack",
 	Rule:       "HA rule",
@@ -53,6 +57,10 @@ func (o Obstacle) String() string {
 		return fmt.Sprintf("%s has no bridge %s", o.Node, o.Name)
 	case NoReplica:
 		return o.Node + " has no replica of it"
+	case NewDisk:
+		return "its replica on " + o.Node + " lacks a disk that was added since"
+	case JobRemoved:
+		return "its replication job to " + o.Node + " is being removed"
 	case NoSpace:
 		return fmt.Sprintf("it needs %s of storage %s, and %s are left on %s", format.Bytes(o.Need), o.Name, format.Bytes(o.Have), o.Node)
 	}
@@ -73,6 +81,14 @@ var factWords = []struct {
 	{NoSpace, "disk space"},
 	{NoBridge, "bridges"},
 	{NoReplica, "replicas"},
+	{FailedJob, "whether its replication works again"},
+	{NewDisk, "whether the replica has all disks"},
+	{DisabledJob, "the old replica of a disabled job"},
+	{OtherVendor, "another vendor's CPU"},
+	{OldMachine, "the older QEMU"},
+	{OldServer, "a qemu-server that may be older"},
+	{ThinDisk, "whether its thin disks fit"},
+	{Leftover, "a cloud-init volume that may be left"},
 }
 
 // Fact names what a Gap with the reason leaves unchecked, such as "bridges".
@@ -87,7 +103,14 @@ func (r Reason) Fact() string {
 }
 
 // ownFactWords has the words for what can be unknown about a guest itself.
-var ownFactWords = map[Reason]string{Unread: "the configuration", Rule: "an HA rule that names a stopped guest", Storage: "a storage of an unknown kind"}
+var ownFactWords = map[Reason]string{
+	Unread:    "the configuration",
+	Rule:      "an HA rule that names a stopped guest",
+	Storage:   "a storage of an unknown kind",
+	HugePages: "free huge pages",
+	NUMA:      "the NUMA nodes of the host",
+	Setting:   "settings that may depend on the host",
+}
 
 // GapWords lists what some gaps leave open: "memory and bridges on pve3 and pve4; the configuration".
 func GapWords(gaps []Gap) string {
@@ -99,9 +122,12 @@ func GapWords(gaps []Gap) string {
 	}
 
 	for _, g := range gaps {
-		if g.Node != "" {
+		switch {
+		case g.Node != "":
 			nodes = append(nodes, g.Node)
-		} else {
+		case g.Name != "":
+			own = append(own, "the setting "+g.Name)
+		default:
 			own = append(own, g.Fact.Fact())
 		}
 	}

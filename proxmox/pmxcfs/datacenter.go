@@ -31,16 +31,32 @@ func parseMigration(text string) proxmox.MigrationConfig {
 	kind, typed := migration["type"]
 	m.Insecure = kind == "insecure" || !typed && settings["migration_unsecure"] == "1"
 
-	limits := properties(settings["bwlimit"], "")
-	limit, ok := limits["migration"]
-	if !ok {
-		limit = limits["default"]
-	}
-	if n, err := strconv.ParseFloat(limit, 64); err == nil && n > 0 && n < 1<<40 {
-		m.Limit = int64(n)
+	m.Limit, _ = migrationLimit(settings["bwlimit"])
+
+	// With this key, replication no longer follows the network for migrations, even if it names none (PVE/Replication.pm replicate).
+	if text := settings["replication"]; text != "" {
+		network, _ := netip.ParsePrefix(properties(text, "type")["network"]) // Proxmox VE ignores an invalid one.
+		m.ReplicationApart, m.ReplicationNetwork = network.Masked() != m.Network, network.Masked()
 	}
 
 	return m
+}
+
+// migrationLimit returns the limit for migrations in a value of bwlimit, in KiB/s, and whether the value sets one. 0 is no limit.
+func migrationLimit(bwlimit string) (limit int64, set bool) {
+	limits := properties(bwlimit, "")
+	n, err := strconv.ParseFloat(cmp.Or(limits["migration"], limits["default"]), 64)
+
+	return rateOf(n), err == nil
+}
+
+// rateOf returns a rate in whole KiB/s, or 0 if it limits nothing.
+func rateOf(n float64) int64 {
+	if n > 0 && n < 1<<40 {
+		return int64(n)
+	}
+
+	return 0
 }
 
 // shutdownPolicies are those of HA/LRM.pm shutdown_request.

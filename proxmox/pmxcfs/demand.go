@@ -79,7 +79,17 @@ func (o *offers) demandOf(g *proxmox.Guest, n *needs, status guestStatus) placem
 	s := &n.shape
 	d := placement.Demand{
 		ID: g.SID(), Memory: wholeNumber(cmp.Or(s.memory, defaultMemory), 32) << 20,
-		Volumes: o.volumesOf(n), Bridges: s.bridges, MACs: s.macs,
+		Volumes: o.volumesOf(n), Bridges: s.bridges, MACs: s.macs, Unchecked: n.unchecked,
+	}
+
+	for _, v := range n.volumes {
+		switch s := o.storages[v.storage]; {
+		case !s.unshared():
+		case v.generated:
+			d.CloudInit = cmp.Or(listedKinds[s.kind], s.kind)
+		case v.added.At.After(d.NewestDisk.At):
+			d.NewestDisk = v.added
+		}
 	}
 
 	if g.Kind == proxmox.Container {
@@ -99,7 +109,7 @@ func (o *offers) demandOf(g *proxmox.Guest, n *needs, status guestStatus) placem
 		}
 	}
 
-	for _, job := range o.jobs[strconv.Itoa(g.ID)] {
+	for _, job := range o.jobs[g.ID] {
 		if job.Node != g.Node { // After a fence the job still names the node on which HA has started the guest.
 			d.Replicas = append(d.Replicas, job)
 		}
@@ -129,6 +139,9 @@ func (o *offers) volumesOf(n *needs) (sums []placement.Volume) {
 
 		local := !v.image && !v.generated && o.storages[v.storage].unshared()
 		kind := placement.Volume{Storage: v.storage, Local: local, Replicated: local && v.replicated, Idle: i >= len(n.volumes)}
+		if s := o.storages[v.storage]; local {
+			kind.Thin, kind.Limit = s.thin || strings.HasPrefix(v.name, "subvol-"), s.limit
+		}
 
 		k := slices.IndexFunc(sums, func(sum placement.Volume) bool {
 			sum.Size, sum.Unsized = 0, false

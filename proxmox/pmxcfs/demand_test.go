@@ -34,11 +34,11 @@ var demands = []struct{ kind, config, want string }{
 		`"memory":16777216,"cpus":1,"bridges":["vmbr1"]`},
 	{"lxc", "arch: amd64\ncores: 64\nnet0: name=eth0,bridge=lan,hwaddr=BC:24:11:00:00:03", `"memory":536870912,"arch":"x86_64","bridges":["lan"]`},
 	{"lxc", "rootfs: thin:a,size=1.5G\nmp0: thin:b,mp=/b,size=512M\nmp1: ceph:c,size=1T\nunused0: thin:d\n[old]\nrootfs: thin:a,size=1G",
-		`"memory":536870912,"volumes":[{"storage":"thin","size":2147483648,"local":true,"replicated":true},{"storage":"ceph","size":1099511627776},` +
-			`{"storage":"thin","unsized":true,"local":true,"replicated":true,"idle":true}]`},
+		`"memory":536870912,"volumes":[{"storage":"thin","size":2147483648,"local":true,"replicated":true,"thin":true},{"storage":"ceph","size":1099511627776},` +
+			`{"storage":"thin","unsized":true,"local":true,"replicated":true,"idle":true,"thin":true}]`},
 	{"qemu", "kvm: 0\nscsi0: tank:a,size=1K,replicate=0\nide2: tank:vm-100-cloudinit,media=cdrom,size=4M",
 		`"memory":536870912,"cpus":1,"volumes":[{"storage":"tank","size":1024,"local":true},{"storage":"tank","size":4194304}],` +
-			`"replicas":[{"node":"n2","known":false},{"node":"n3","disabled":true,"known":false}]`},
+			`"replicas":[{"node":"n2","known":false},{"node":"n3","disabled":true,"known":false}],"cloud_init":"zfs"`},
 }
 
 func TestDemands(t *testing.T) {
@@ -137,7 +137,7 @@ func ownFiles(upgraded time.Time) map[string]string {
 		"usr/share/kvm/recognized-CPUID-flags-x86_64": "aes avx sse4.2\n",
 		"proc/spl/kstat/zfs/arcstats":                 "9 1 0x01 147 39984 1 2\nname     type data\nc_min    4    1000\nsize     4    3758096384\nl2_size  4    7\n",
 
-		"var/lib/dpkg/status": "Package: pve-qemu-kvm\nVersion: 10.0.2-4\n",
+		"var/lib/dpkg/status": "Package: pve-qemu-kvm\nVersion: 10.0.2-4\n\nPackage: qemu-server\nVersion: 9.2.6\n",
 		"var/log/dpkg.log.1":  stamp(upgraded.AddDate(0, 0, -20)) + " startup archives unpack\n",
 		"var/log/dpkg.log":    stamp(upgraded) + " upgrade pve-qemu-kvm:amd64 9.2.0-7 10.0.2-4\n" + stamp(upgraded) + " status installed pve-qemu-kvm:amd64 10.0.2-4\n",
 
@@ -162,7 +162,7 @@ func TestInventory(t *testing.T) {
 
 		host := &placement.Host{
 			Arch: "x86_64", Vendor: "GenuineIntel", Flags: placement.Flags{"aes", "sse4_2"},
-			QEMU: "10.0.2", Bridges: []string{"tapas", "vmbr0"}, BridgesKnown: true,
+			QEMU: "10.0.2", QEMUServer: "9.2.6", Bridges: []string{"tapas", "vmbr0"}, BridgesKnown: true,
 		}
 		if !reflect.DeepEqual(c.Offers[0].Host, host) || c.Offers[2].Host != nil || s.Placement.Offers[0].Host != nil {
 			t.Errorf("got %+v", c.Offers[0].Host)

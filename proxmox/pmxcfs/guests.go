@@ -3,9 +3,11 @@ package pmxcfs
 import (
 	"cmp"
 	"encoding/json"
+	"io/fs"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -16,6 +18,7 @@ type guest struct {
 	proxmox.Guest
 	version uint64
 	needs   *needs // nil: its configuration has not been read
+	earlier *needs // Those of its last configuration that was read, while needs is nil.
 }
 
 // configsFor is how long one pass reads configurations of guests. The next pass reads on.
@@ -49,6 +52,7 @@ func (p *pass) readGuests(known map[int]guest) (reported reports) {
 		if old.needs != nil && old.version == g.version && old.Node == g.Node {
 			g.needs = old.needs
 		} else {
+			g.earlier = cmp.Or(old.needs, old.earlier)
 			due = append(due, g)
 		}
 	}
@@ -109,11 +113,22 @@ func (p *pass) readConfig(g *guest) {
 	if g.Kind == proxmox.Container {
 		dir, key = "lxc", "hostname"
 	}
-	data, err := readFile(p.dir, pveDir+"/nodes/"+g.Node+"/"+dir+"/"+strconv.Itoa(g.ID)+".conf")
-	if err == nil {
-		g.Name, g.Template = parseGuest(string(data), key)
-		g.needs = parseNeeds(string(data))
+	name := pveDir + "/nodes/" + g.Node + "/" + dir + "/" + strconv.Itoa(g.ID) + ".conf"
+	data, err := readFile(p.dir, name)
+	if err != nil {
+		return
 	}
+
+	g.Name, g.Template = parseGuest(string(data), key)
+	g.needs = parseNeeds(string(data))
+	g.needs.dateVolumes(g.earlier, sync.OnceValue(func() time.Time {
+		if info, err := fs.Stat(p.dir, name); err == nil {
+			return info.ModTime()
+		}
+
+		return p.At
+	}))
+	g.earlier = nil
 }
 
 // parseGuest reads name and template from a guest's configuration. Sections, which begin with "[", are snapshots.

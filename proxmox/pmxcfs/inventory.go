@@ -18,7 +18,10 @@ type inventoryReader struct {
 	at     time.Time
 	latest *proxmox.Inventory
 
-	qemu proxmox.InstalledPackage
+	qemu, qemuServer proxmox.InstalledPackage
+
+	cloudInits map[string][]int
+	listedAt   time.Time
 
 	// software has the processor and QEMU. They are read again when version, that of the package, changes.
 	software *proxmox.Inventory
@@ -35,7 +38,12 @@ func (r *inventoryReader) read(host fs.FS, now time.Time, runs []proxmox.Replica
 		r.software, r.version = readSoftware(host, version), version
 	}
 
+	if now.Sub(r.listedAt).Abs() >= volumesEvery {
+		r.cloudInits, r.listedAt = readCloudInits(host), now
+	}
+
 	inv := *r.software
+	inv.Host.QEMUServer, inv.Host.CloudInits = proxmox.UpstreamVersion(r.qemuServer.Version(host)), r.cloudInits
 	inv.Host.Bridges, inv.Host.BridgesKnown = readBridges(host)
 	inv.Cache, inv.MinCache = parseARC(textOf(host, "proc/spl/kstat/zfs/arcstats"))
 	inv.Replicas = proxmox.ReplicaStates(runs)

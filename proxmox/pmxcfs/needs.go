@@ -4,7 +4,11 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // needs is what a guest's configuration asks of the node that runs it. It follows check_local_resources and
@@ -22,11 +26,14 @@ type needs struct {
 	// bound says that a migration refuses the hardware. That of a container does not look at its devices.
 	bound bool
 
+	// idleDrive says that a snapshot or a pending change names a drive of the host.
+	idleDrive bool
+
+	// unchecked has the settings that are not known to be harmless.
+	unchecked []placement.Gap
+
 	// cold says that the VM migrates only while it is stopped, whatever its mappings allow.
 	cold bool
-
-	// clipboard says that the VM migrates live only if it was started with a recent QEMU.
-	clipboard bool
 
 	// hook is the storage of the hook script, and snippets has those of its own files for cloud-init.
 	hook     string
@@ -44,10 +51,12 @@ type volume struct {
 	image      bool  // a CD image, which no migration copies
 	linked     bool  // a linked clone of a template's disk
 	snapshot   bool  // a snapshot refers to it
+
+	added placement.Addition
 }
 
-// numberedKey matches a key such as scsi0 or rootfs, and captures it without its number.
-var numberedKey = regexp.MustCompile(`^([a-z.-]+)\d*$`)
+// configLine captures the key and the value of a line. Keys of LXC may also be followed by "=" (LXC/Config.pm parse_pct_config).
+var configLine = regexp.MustCompile(`^([a-z][\w.-]*)\s*[:=](.*)`)
 
 // parseNeeds reads the configuration of a VM or container. Sections, which begin with "[", are snapshots and pending changes.
 func parseNeeds(text string) *needs {
@@ -60,14 +69,16 @@ func parseNeeds(text string) *needs {
 			continue
 		}
 
-		key, value, _ := strings.Cut(line, ":")
-		match := numberedKey.FindStringSubmatch(key)
-		switch value = strings.TrimSpace(value); {
-		case match == nil, strings.Contains(section, ":"): // Such a section has Proxmox VE's own notes.
-		case section != "", match[1] == "unused":
-			n.addIdle(match[1], value, section != "" && !strings.HasSuffix(section, "pending"))
-		default:
-			n.add(match[1], value)
+		match := configLine.FindStringSubmatch(line)
+		if match == nil || strings.Contains(section, ":") { // Such a section has Proxmox VE's own notes.
+			continue
+		}
+
+		key, value := strings.TrimRight(match[1], "0123456789"), strings.TrimSpace(match[2])
+		if section != "" || key == "unused" {
+			n.addIdle(key, value, section != "" && !strings.HasSuffix(section, "pending"))
+		} else {
+			n.add(key, value)
 		}
 	}
 
@@ -77,11 +88,12 @@ func parseNeeds(text string) *needs {
 // volumeKeys are the keys of disks, mount points and CD images.
 var volumeKeys = []string{"ide", "sata", "scsi", "virtio", "efidisk", "tpmstate", "rootfs", "mp"}
 
-// add notes one line of a configuration.
+// add notes one line of a configuration. The key lacks its number.
 func (n *needs) add(key, value string) {
 	n.shape.add(key, value)
 	if slices.Contains(volumeKeys, key) {
 		n.addVolume(parseOptions(value))
+		return
 	}
 
 	switch key {
@@ -113,7 +125,22 @@ func (n *needs) add(key, value string) {
 		n.cold = true
 
 	case "vga":
-		n.clipboard = parseOptions(value)["clipboard"] == "vnc"
+		options := properties(value, "type")
+		if options["type"] == "virtio-gl" { // QEMU cannot migrate it, and a start needs a GPU (QemuServer.pm print_vga_device).
+			n.cold = true
+			n.doubt(placement.Setting, "vga: virtio-gl")
+		}
+		if options["clipboard"] == "vnc" { // It migrates live only if it was started with a recent machine type.
+			n.doubt(placement.Setting, "vga: clipboard=vnc")
+		}
+
+	case "hugepages":
+		n.doubt(placement.HugePages, "")
+
+	case "numa":
+		if parseOptions(value)["hostnodes"] != "" {
+			n.doubt(placement.NUMA, "")
+		}
 
 	case "hookscript":
 		n.hook, _, _ = strings.Cut(value, ":")
@@ -126,6 +153,41 @@ func (n *needs) add(key, value string) {
 
 	case "lock":
 		n.lock = value
+
+	default:
+		if !harmless(key, value) {
+			n.doubt(placement.Setting, key)
+		}
+	}
+}
+
+// doubt notes a setting that is not compared with what the nodes offer.
+func (n *needs) doubt(fact placement.Reason, key string) {
+	const most, longest = 8, 40 // Each Report has them.
+
+	gap := placement.Gap{Fact: fact, Name: strings.Clone(key[:min(len(key), longest)])}
+	if len(n.unchecked) < most && !slices.Contains(n.unchecked, gap) {
+		n.unchecked = append(n.unchecked, gap)
+	}
+}
+
+// dateVolumes notes when the volumes were added. earlier is the configuration before it changed, or nil.
+func (n *needs) dateVolumes(earlier *needs, changed func() time.Time) {
+	var old []volume
+	if earlier != nil {
+		old = slices.Concat(earlier.volumes, earlier.idle)
+	}
+
+	for _, volumes := range [][]volume{n.volumes, n.idle} {
+		for i, v := range volumes {
+			same := func(w volume) bool { return w.storage == v.storage && w.name == v.name && w.replicated }
+
+			if k := slices.IndexFunc(old, same); k >= 0 {
+				volumes[i].added = old[k].added
+			} else if v.replicated {
+				volumes[i].added = placement.Addition{At: changed(), Seen: earlier != nil}
+			}
+		}
 	}
 }
 
@@ -148,6 +210,8 @@ func (n *needs) addIdle(key, value string, snapshot bool) {
 
 	var old needs
 	old.addVolume(parseOptions(value))
+	n.idleDrive = n.idleDrive || old.bound
+
 	for _, v := range old.volumes {
 		v.snapshot = snapshot && key != "vmstate"
 		n.idle = append(n.idle, v)
@@ -160,12 +224,23 @@ var everyHostHas = regexp.MustCompile(`^(path=)?(/dev/(net|net/tun|fuse|kmsg|ran
 // linkedClone matches the name of a volume that begins with that of its base, such as base-90-disk-0/vm-100-disk-0.
 var linkedClone = regexp.MustCompile(`(^|/)base(vol)?-\d+-[^/]*/`)
 
+// ownerInName captures the number of the guest in a name such as vm-100-disk-0, or 100/vm-100-disk-0.qcow2 in a directory.
+var ownerInName = regexp.MustCompile(`^(?:(\d+)/|(?:vm|subvol|base|basevol)-(\d+)-)`)
+
+// borrowedBy reports whether a volume is named after another guest. Neither a migration nor a replication copies it then.
+func (v volume) borrowedBy(guest int) bool {
+	match := ownerInName.FindStringSubmatch(v.name)
+
+	return match != nil && !v.linked && match[1]+match[2] != strconv.Itoa(guest)
+}
+
 func (n *needs) addVolume(options map[string]string) {
 	source := cmp.Or(options["file"], options["volume"], options[""])
 	storage, name, onStorage := strings.Cut(source, ":")
 
 	switch {
-	case source == "none", isOn(options["shared"]):
+	case source == "none":
+	case strings.HasPrefix(source, "/") && isOn(options["shared"]): // Proxmox VE ignores that option for a volume.
 	case strings.HasPrefix(source, "/"), !onStorage: // The latter is "cdrom", the host's drive.
 		n.bind()
 	default:

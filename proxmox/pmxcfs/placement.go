@@ -2,6 +2,7 @@ package pmxcfs
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -13,16 +14,12 @@ type offers struct {
 	nodes    []string
 	storages map[string]storage  // by name
 	mappings map[string][]string // the nodes that have a mapping, by its name as in needs
-	replicas map[string][]string // the targets of replication, by the id of the guest
 
-	// jobs has the replication jobs, by the id of the guest. Unlike replicas, it has the disabled ones.
-	jobs map[string][]placement.Replica
+	// jobs has the replication jobs, by the number of the guest.
+	jobs map[int][]placement.Replica
 
 	// liveMappings has the mappings whose devices can migrate live.
 	liveMappings map[string]bool
-
-	// unthrottled has the ids of the guests with a replication job that has no rate.
-	unthrottled map[string]bool
 
 	cpus cpuTypes
 }
@@ -41,8 +38,7 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	}
 
 	o = offers{
-		storages: map[string]storage{}, mappings: map[string][]string{}, replicas: map[string][]string{},
-		liveMappings: map[string]bool{}, unthrottled: map[string]bool{}, jobs: map[string][]placement.Replica{},
+		storages: map[string]storage{}, mappings: map[string][]string{}, liveMappings: map[string]bool{}, jobs: map[int][]placement.Replica{},
 	}
 
 	for _, s := range parseSections(read("storage.cfg")) {
@@ -50,17 +46,13 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	}
 
 	for _, job := range parseSections(read("replication.cfg")) {
-		if job.Keys["remove_job"] != "" {
-			continue
-		}
+		number, _, _ := strings.Cut(job.ID, "-")
+		guest := int(wholeNumber(number, 31))
+		megabytes, _ := strconv.ParseFloat(job.Keys["rate"], 64) // It is 0 without a rate.
 
-		guest, _, _ := strings.Cut(job.ID, "-")
-		disabled := isOn(job.Keys["disable"])
-		o.jobs[guest] = append(o.jobs[guest], placement.Replica{Node: job.Keys["target"], Disabled: disabled})
-		if !disabled {
-			o.replicas[guest] = append(o.replicas[guest], job.Keys["target"])
-			o.unthrottled[guest] = o.unthrottled[guest] || job.Keys["rate"] == ""
-		}
+		o.jobs[guest] = append(o.jobs[guest], placement.Replica{
+			Node: job.Keys["target"], Disabled: isOn(job.Keys["disable"]), Removed: job.Keys["remove_job"] != "", Rate: rateOf(megabytes * 1e6 / 1024),
+		})
 	}
 
 	for _, kind := range []string{"pci", "usb", "directory"} {
@@ -69,6 +61,17 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	o.cpus = cpuTypes{custom: parseSections(read("virtual-guest/cpu-models.conf")), resolved: map[string]placement.CPU{}}
 
 	return o, ok
+}
+
+// replicas returns the nodes to which a guest is replicated, or was until its job was disabled.
+func (o *offers) replicas(guest int) (nodes []string) {
+	for _, job := range o.jobs[guest] {
+		if !job.Removed {
+			nodes = append(nodes, job.Node)
+		}
+	}
+
+	return nodes
 }
 
 // addMappings reads a file in which each name is followed by indented lines such as "map id=10de:2231,node=pve1".

@@ -3,7 +3,6 @@ package pmxcfs
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
@@ -79,8 +78,8 @@ func (o *offers) narrowStart(c *choice, guest int, n *needs) {
 		case s.shared, v.generated:
 		case s.foreign():
 			c.doubt = placement.Storage
-		case v.replicated:
-			c.keep(placement.Disk, o.replicas[strconv.Itoa(guest)])
+		case v.replicated && !v.borrowedBy(guest):
+			c.keep(placement.Disk, o.replicas(guest))
 		default:
 			c.keep(placement.Disk, nil)
 		}
@@ -117,10 +116,10 @@ func (o *offers) narrowMove(c *choice, g *proxmox.Guest, n *needs) {
 	switch {
 	case n.bound:
 		c.keep(placement.Device, nil)
+	case n.idleDrive && g.Kind == proxmox.VM:
+		c.keep(placement.IdleDrive, nil)
 	case n.hardware:
 		c.doubt = placement.Device
-	case n.clipboard:
-		c.doubt = placement.NotLive
 	}
 	o.narrowCommon(c, n)
 
@@ -142,11 +141,13 @@ func (o *offers) narrowMove(c *choice, g *proxmox.Guest, n *needs) {
 			c.keep(placement.Image, nil)
 		case v.linked:
 			c.keep(placement.Clone, nil)
+		case v.borrowedBy(g.ID):
+			c.keep(placement.Borrowed, nil)
 		case !slices.Contains(copiedKinds, s.kind):
 			c.keep(placement.Disk, nil)
 		case !v.snapshot, g.Kind == proxmox.Container && slices.Contains(snapshotKinds, s.kind):
 		case g.Kind == proxmox.VM && v.replicated:
-			c.keep(placement.Snapshot, o.replicas[strconv.Itoa(g.ID)])
+			c.keep(placement.Snapshot, o.replicas(g.ID))
 		default:
 			c.keep(placement.Snapshot, nil)
 		}
@@ -166,7 +167,7 @@ func (o *offers) needsOf(g *proxmox.Guest, n *needs) placement.Needs {
 		Lock:        n.lock,
 		LocalDisks:  slices.ContainsFunc(n.volumes, func(v volume) bool { return !v.image && o.storages[v.storage].unshared() }),
 		Foreign:     o.onUnknownStorage(n),
-		Unthrottled: o.unthrottled[strconv.Itoa(g.ID)],
+		Unthrottled: slices.ContainsFunc(o.jobs[g.ID], func(job placement.Replica) bool { return job.Rate == 0 && !job.Removed }),
 	}
 }
 

@@ -19,6 +19,12 @@ type storage struct {
 	// content is nil if storage.cfg leaves it to the plug-in.
 	content []string
 
+	// thin says that any volume takes only the space that is in use. Those of containers on ZFS always do.
+	thin bool
+
+	// limit is as in placement.Volume.
+	limit int64
+
 	servers []string
 	base    string // the storage that has the device of a volume group
 }
@@ -39,6 +45,20 @@ func parseStorage(s section) storage {
 	}
 	if isOn(s.Keys["disable"]) {
 		found.nodes = []string{}
+	}
+
+	switch s.Kind {
+	case "lvmthin":
+		found.thin = true
+	case "zfspool":
+		found.thin = isOn(s.Keys["sparse"])
+	case "dir", "btrfs":
+		found.thin = !slices.Contains([]string{"falloc", "full"}, s.Keys["preallocation"])
+	}
+
+	// It takes the place of the limit in datacenter.cfg, even if it is 0 (PVE/Storage.pm get_bandwidth_limit).
+	if limit, set := migrationLimit(s.Keys["bwlimit"]); set {
+		found.limit = cmp.Or(limit, placement.NoLimit)
 	}
 
 	for _, key := range serverKeys {
