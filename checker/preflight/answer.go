@@ -53,6 +53,9 @@ type Answer struct {
 	// Stays has the guests of the stopping nodes that no command is known to move.
 	Stays []string `json:"stays,omitempty"`
 
+	// ShutDown has those of them that stop running. The others may move, or hold up the shutdown.
+	ShutDown []string `json:"shut_down,omitempty"`
+
 	// Afterwards is the command that undoes Next when the nodes are back.
 	Afterwards string `json:"afterwards,omitempty"`
 
@@ -158,9 +161,7 @@ func (a *Answer) advice() (lines []string) {
 		add("%s", a.Dependence())
 	}
 	add("Repair first: %s. Then ask again.", a.Repair)
-	if len(a.Stays) > 0 {
-		add("Stays: %s", format.Few(a.Stays))
-	}
+	add("%s", a.Staying())
 	add("First, and then ask again: %s", a.First)
 	for _, c := range a.Commands {
 		lines = append(lines, c.Label()+": "+c.Command)
@@ -170,6 +171,25 @@ func (a *Answer) advice() (lines []string) {
 	add("Incident: %s", a.Page)
 
 	return lines
+}
+
+// Staying says what becomes of the guests that no command moves; "" if there are none. Scripts look for its first word.
+func (a *Answer) Staying() string {
+	if len(a.Stays) == 0 {
+		return ""
+	}
+
+	text := "Stays: " + format.Few(a.Stays) + ". "
+	unsure := slices.DeleteFunc(slices.Clone(a.Stays), func(id string) bool { return slices.Contains(a.ShutDown, id) })
+
+	switch it := format.Plural(len(a.Stays), "It", "They"); {
+	case len(unsure) == 0:
+		return text + it + " will be shut down."
+	case len(a.ShutDown) == 0:
+		return text + it + " may not get to another node."
+	}
+
+	return text + format.Few(a.ShutDown) + " will be shut down, and " + format.Few(unsure) + " may not get to another node."
 }
 
 // sentence ends a clause with a period, and begins it with a capital if it begins with an article.

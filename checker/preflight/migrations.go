@@ -1,11 +1,13 @@
 package preflight
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -132,8 +134,9 @@ func Unchecked(moves []placement.Move) string {
 	var doubtful []placement.Move
 	var gaps []placement.Gap
 	for _, m := range moves {
-		if len(m.Gaps) > 0 {
-			doubtful, gaps = append(doubtful, m), append(gaps, m.Gaps...)
+		// FailedReplications words that fact.
+		if open := slices.DeleteFunc(slices.Clone(m.Gaps), func(g placement.Gap) bool { return g.Fact == placement.FailedJob }); len(open) > 0 {
+			doubtful, gaps = append(doubtful, m), append(gaps, open...)
 		}
 	}
 	if len(doubtful) == 0 {
@@ -141,6 +144,33 @@ func Unchecked(moves []placement.Move) string {
 	}
 
 	return fmt.Sprintf("%s may not arrive. Not checked: %s.", GuestNames(doubtful), placement.GapWords(gaps))
+}
+
+// FailedReplications returns sentences about the guests of some moves whose replication has failed since its last success,
+// and what to do about it. Both are "" if there are none.
+func FailedReplications(c *placement.Cluster, moves []placement.Move) (text, remedy string) {
+	demands := c.DemandsByID()
+
+	var failing []placement.Move
+	var first placement.Replica
+	for _, m := range moves {
+		d := cmp.Or(demands[m.ID], &placement.Demand{})
+		if i := slices.IndexFunc(d.Replicas, func(r placement.Replica) bool { return r.Failures > 0 }); i >= 0 {
+			failing, first = append(failing, m), cmp.Or(first, d.Replicas[i])
+		}
+	}
+	if len(failing) == 0 {
+		return "", ""
+	}
+
+	times := format.Plural(first.Failures, "in its last run", fmt.Sprintf("%d times in a row", first.Failures))
+	text = fmt.Sprintf("The replication of %s to %s has failed %s.", failing[0].ID, first.Node, times)
+	if len(failing) > 1 {
+		text += fmt.Sprintf(" That of %s fails too.", GuestNames(failing[1:]))
+	}
+
+	return text + " A migration to a replica runs the job first, and fails with it.",
+		fmt.Sprintf("repair the replication, whose error 'pvesr status' shows on %s", failing[0].Node)
 }
 
 // PlacementOf returns what decides where guests go, with the nodes that are no members as away. If that is unknown, it

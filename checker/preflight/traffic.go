@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
@@ -24,6 +25,15 @@ func migrates(p placement.Prospect) bool {
 // arrives reports whether the commands of an answer are known to take a guest to another node.
 func arrives(p placement.Prospect) bool {
 	return p.Remedy.To != "" || p.Maintenance.Moves() || p.ByHand != nil && p.ByHand.To != ""
+}
+
+// goesDown reports whether a guest that no command moves is shut down, by a command or with its node.
+func goesDown(p placement.Prospect, withheld bool) bool {
+	if withheld || p.Maintenance == "" && p.Remedy.Action == 0 {
+		return p.Reboot == placement.Stopped
+	}
+
+	return p.Remedy.Action == placement.Stop || p.Remedy.Action == placement.Release
 }
 
 // traffic returns the migrations of some guests.
@@ -73,6 +83,14 @@ func (s *State) departure(all prospects) (d departure) {
 		d.checks, d.withheld, d.first = []Check{{"migrate", Condition, passage.Text}}, passage.Verdict == No, passage.First
 	}
 
+	if text, remedy := FailedReplications(s.placement(), t.Moves); text != "" && !d.withheld {
+		check := Check{"replica", Condition, text}
+		if needless {
+			check.Mark = Note
+		}
+		d.checks, d.first = append(d.checks, check), remedy
+	}
+
 	if unseen := strings.TrimSpace(Unchecked(t.Moves) + " " + passage.Unseen); unseen != "" && !d.withheld {
 		d.checks = append(d.checks, Check{topicUnknown, Unseen, unseen})
 	}
@@ -96,11 +114,17 @@ func (s *State) propose(a *Answer, action whatif.Action, d departure) {
 		case p.Reason == placement.Arriving:
 		case withheld, !arrives(p):
 			a.Stays = append(a.Stays, p.ID)
+			if goesDown(p, withheld) {
+				a.ShutDown = append(a.ShutDown, p.ID)
+			}
 		case p.ByHand != nil:
 			byHand = append(byHand, *p.ByHand)
 		}
 	}
 
+	if len(a.ShutDown) > 0 {
+		a.Reason += " " + format.Few(a.ShutDown) + " will be shut down."
+	}
 	if withheld {
 		a.Next, a.Afterwards = s.withNoout("", "")
 		return

@@ -64,7 +64,10 @@ func (n Node) settings() migrate.Settings {
 		return migrate.Settings{Origin: migrate.Unread}
 	}
 
-	return migrate.Settings{Origin: migrate.Read, Network: m.Network, Insecure: m.Insecure, Limit: migrate.Rate(m.Limit)}
+	return migrate.Settings{
+		Origin: migrate.Read, Network: m.Network, Insecure: m.Insecure, Limit: migrate.Rate(m.Limit),
+		ReplicationApart: m.ReplicationApart, ReplicationNetwork: m.ReplicationNetwork,
+	}
 }
 
 // hosts returns the addresses of the nodes' host names. Like Proxmox VE, it asks pmxcfs first, and then the resolver.

@@ -26,7 +26,10 @@ func ways(r *checker.Report, f *migrate.Facts) map[string]migrate.Way {
 
 		way := migrate.Way{Links: map[int]migrate.Carrier{}}
 		if f.Settings.Origin != migrate.Unread {
-			way.Migration = toward(host, netip.Addr{}, destination(n, f))
+			way.Migration = toward(host, netip.Addr{}, destination(n, f.Hosts[n.Name], f.Settings.Network))
+		}
+		if f.Settings.ReplicationApart {
+			way.Replication = toward(host, netip.Addr{}, destination(n, f.Hosts[n.Name], f.Settings.ReplicationNetwork))
 		}
 
 		for i := range r.Paths {
@@ -41,10 +44,10 @@ func ways(r *checker.Report, f *migrate.Facts) map[string]migrate.Way {
 	return all
 }
 
-// destination returns an address with the same route as migrations to a node, or an invalid one.
-func destination(n checker.Node, f *migrate.Facts) netip.Addr {
-	network := f.Settings.Network
-	if host := f.Hosts[n.Name]; !network.IsValid() || network.Contains(host) {
+// destination returns an address with the same route as a node's address in a network, or an invalid one. host is that of its
+// name, which counts without a network.
+func destination(n checker.Node, host netip.Addr, network netip.Prefix) netip.Addr {
+	if !network.IsValid() || network.Contains(host) {
 		return host
 	}
 

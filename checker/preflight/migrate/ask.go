@@ -105,7 +105,7 @@ func (c *Case) askRing(going []placement.Move) *Answer {
 	default:
 		a.Next = fmt.Sprintf("quorumwatch preflight migrate %s %s --rehearse", input.ShellWord(c.fromName), input.ShellWord(c.toName))
 	}
-	a.mindGuests()
+	c.mindGuests(a)
 
 	return a
 }
@@ -142,6 +142,29 @@ func (a *Answer) decideByLimit(c *Case) {
 	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("datacenter.cfg limits each migration to %v, which did no harm %s.", c.facts.Settings.Limit, c.proof()))
 }
 
+// apart reports whether no link has a port or a line in common with the migration.
+func (c *Case) apart(links []Link) bool {
+	return c.withinSite() && !slices.ContainsFunc(links, func(l Link) bool { return l.Shares != SharesNothing })
+}
+
+// decideApart gives the yes for links that are apart.
+func (a *Answer) decideApart(c *Case) {
+	a.decide(preflight.Yes, c.youCan(), "At "+a.SeenFrom+" no link shares a port with the migration, and it stays within one site.")
+}
+
+// unprovenAbove is the reason for a limit if no link is known to compete with the migration.
+const unprovenAbove = "A faster migration, or several at once, may fill a line that a link shares."
+
+// needsNoLimit reports whether all guests leave through ports that a harmless load has filled.
+func (c *Case) needsNoLimit(t traffic) bool {
+	return c.filledPorts() && !slices.ContainsFunc(t.sources, func(name string) bool { return name != c.report.Node.Name })
+}
+
+// decideByPorts gives the yes for which needsNoLimit.
+func (a *Answer) decideByPorts(c *Case) {
+	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("A load of %v filled the port of %s, and delayed no link.", c.unnoticedRate(), a.SeenFrom))
+}
+
 // proof says when the proven rate did no harm.
 func (c *Case) proof() string {
 	if r := c.rehearsed(); r != nil && r.Rate == c.provenRate() {
@@ -156,8 +179,6 @@ func (c *Case) weigh(a *Answer) {
 	shared := sharedLinks(a.Links)
 	proven := c.provenRate()
 	harmed := slices.ContainsFunc(c.sameWay(), Job.Harmed)
-	separate := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares != SharesNothing })
-	portsSeen := !slices.ContainsFunc(a.Links, func(l Link) bool { return l.Shares == MayShareAny })
 
 	danger := shared
 	if danger == "" && harmed {
@@ -168,14 +189,11 @@ func (c *Case) weigh(a *Answer) {
 	}
 
 	switch {
-	case danger == "" && c.rehearsedFreely():
-		a.decide(preflight.Yes, c.youCan(), "No link noticed "+c.rehearsed().when()+", which was as fast as one connection gets.")
+	case danger == "" && c.apart(a.Links):
+		a.decideApart(c)
 
-	case danger == "" && separate:
-		a.decide(preflight.Yes, c.youCan(), "At "+a.SeenFrom+" no link shares a port with the migration, and it stays within one site.")
-
-	case danger == "" && portsSeen && c.ranFreely():
-		a.decide(preflight.Yes, c.youCan(), "An earlier migration without a limit used this network, and delayed no link.")
+	case danger == "" && c.needsNoLimit(a.traffic):
+		a.decideByPorts(c)
 
 	case c.limitHolds(a.traffic):
 		a.decideByLimit(c)
@@ -184,7 +202,7 @@ func (c *Case) weigh(a *Answer) {
 		a.Limit = proven.withReserve()
 		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v: %v did no harm %s.", a.Limit, proven, c.proof()), danger)
 		if danger == "" {
-			a.Reason = "Whether a link shares a line with the migration is unknown."
+			a.Reason = unprovenAbove
 		}
 
 	case danger != "":

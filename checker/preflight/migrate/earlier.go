@@ -127,10 +127,42 @@ func (c *Case) limitProven(limit Rate) bool {
 	return (limit <= proven || slices.ContainsFunc(c.sameWay(), proves)) && !slices.ContainsFunc(c.sameWay(), disproves)
 }
 
-// ranFreely reports whether a migration without a limit took the same way, and none there did harm.
-func (c *Case) ranFreely() bool {
-	jobs := c.sameWay()
-	free := func(j Job) bool { return j.Limit == 0 && j.harmless() }
+// unnoticedRate returns the highest rate of a load without a limit that did no harm on the same way, while none there did;
+// 0 if there is none.
+func (c *Case) unnoticedRate() (rate Rate) {
+	if r := c.rehearsed(); r != nil && r.Free {
+		rate = r.Rate
+	}
 
-	return slices.ContainsFunc(jobs, free) && !slices.ContainsFunc(jobs, Job.Harmed)
+	for _, j := range c.sameWay() {
+		if j.Harmed() {
+			return 0
+		}
+		if j.Limit == 0 && j.harmless() {
+			rate = max(rate, j.Rate)
+		}
+	}
+
+	return rate
+}
+
+// filledPorts reports whether such a load has filled this node's ports towards the targets, so that no number of
+// connections can send more. Any other load proves only its rate: ssh or the window of TCP may have held it back.
+func (c *Case) filledPorts() bool {
+	const full = 0.85 // Headers take a twentieth, and the rate in a log is a lower bound.
+
+	rate := c.unnoticedRate()
+	unfilled := func(n checker.Node) bool {
+		ports, megabits := c.facts.Ways[n.Name].Migration.Ports, 0
+		for _, p := range ports {
+			if p.Speed == 0 {
+				return true
+			}
+			megabits += p.Speed
+		}
+
+		return len(ports) == 0 || float64(rate.Bytes(time.Second)) < full*float64(megabits)*1e6/8
+	}
+
+	return has(c.from, c.report.Node.ID) && !slices.ContainsFunc(c.to, unfilled)
 }

@@ -45,6 +45,10 @@ type Settings struct {
 	Network  netip.Prefix `json:"network,omitzero"` // invalid: guests go to the address of the target's host name
 	Insecure bool         `json:"insecure,omitempty"`
 	Limit    Rate         `json:"bwlimit,omitempty"` // 0: none
+
+	// ReplicationApart says that replication has another network. That is invalid for the addresses of the host names.
+	ReplicationApart   bool         `json:"replication_apart,omitempty"`
+	ReplicationNetwork netip.Prefix `json:"replication_network,omitzero"`
 }
 
 // Origin says where Settings come from.
@@ -61,6 +65,9 @@ const (
 type Way struct {
 	Migration Carrier         `json:"migration"`
 	Links     map[int]Carrier `json:"links"`
+
+	// Replication counts only with ReplicationApart.
+	Replication Carrier `json:"replication,omitzero"`
 }
 
 // Carrier is an interface with everything below it.

@@ -58,8 +58,7 @@ func (c *Case) links() []Link {
 			l.Shares = max(l.Shares, SharesLine)
 		}
 
-		if l.Text = l.words(); !l.Shared() && c.rehearsedFreely() {
-			l.Shares = SharesNothing
+		if l.Text = l.words(); !l.Shared() && c.rehearsed() != nil && c.filledPorts() {
 			l.Text = l.health() + "; the load did not delay it"
 		}
 		links = append(links, l)

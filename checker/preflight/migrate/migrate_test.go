@@ -73,6 +73,11 @@ func (s scene) withoutSites() {
 
 func (s scene) sharePort() { s.wire(on("eno0"), on("eno0"), on("eno1")) }
 
+// rehearsedAt30 adds a rehearsal of eleven months ago, in which one connection carried no more, and no link noticed.
+func (s scene) rehearsedAt30() {
+	s.Rehearsals = []Result{{Source: "a1", Target: "b1", At: now.AddDate(0, -11, 0), Rate: 30 * MiB, Free: true}}
+}
+
 // migrated adds a migration to b1, older than the others, that delayed link 0.
 func (s scene) migrated(rate, limit Rate, margin float64, delay time.Duration) *Job {
 	start := now.Add(-time.Duration(len(s.Jobs)+1) * 50 * time.Hour)
@@ -150,7 +155,17 @@ func TestAsk(t *testing.T) {
 
 		{"a line that history shows", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.2, time.Second) }, limit, 0, "migration's line"},
 		{"harm without a delay", "a1 b1", func(s scene) { s.migrated(112*MiB, 0, 0.2, 0) }, limit, 0, "Corosync suffered"},
-		{"free and unnoticed", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, yes, 0, "delayed no link"},
+		{"a full port", "a1 b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, yes, 0, "112 MiB/s filled the port of a1, and delayed no link"},
+		{"one of two sources filled its port", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, limit, 100 * MiB, "several at once"},
+		{"one port of a bond was full", "a1 b", func(s scene) {
+			s.wire(Carrier{Name: "bond9", Ports: slices.Concat(on("eno8").Ports, on("eno9").Ports)}, on("eno0"), on("eno1"))
+			s.migrated(112*MiB, 0, 0.9, 0)
+		},
+			limit, 100 * MiB, "several at once"},
+		{"no limit, but slow", "a1 b", func(s scene) { s.migrated(5*MiB, 0, 0.9, 0) }, limit, 4608, "migration=1152"},
+		{"one rehearsed connection", "a1 b", scene.rehearsedAt30, limit, 27 * MiB, "several at once"},
+		{"a limit for one connection", "a1 b", func(s scene) { s.rehearsedAt30(); s.Settings.Limit = 27 * MiB }, limit, 27 * MiB, "migration=6912"},
+		{"a limit for three", "a1 b", func(s scene) { s.rehearsedAt30(); s.Settings.Limit = 10 * MiB }, yes, 0, "limits each migration to 10 MiB/s"},
 		{"limited and unnoticed", "a b", func(s scene) { s.migrated(60*MiB, 60*MiB, 0.9, 0) }, limit, 54 * MiB, "--bwlimit 55296"},
 		{"the other direction", "b a", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, unknown, 0, "Ask on b1"},
 		{"another network", "a b", func(s scene) {
@@ -232,7 +247,7 @@ Link 0 shares the migration's port. Link 1 is up, but may share a line.
   -   seen   Only the ports and jobs of a1 were seen.
   ok  ssh    a1 can log in on b1.
   -   time   All take about 7 min if they are idle. At 6.7 MiB/s, a VM that writes its memory fast takes longer, or never finishes.
-  -   room   The guests take 64 GiB of memory. That leaves 0 B on b1.
+  -   room   The guests take 64 GiB of memory. That leaves 0 B on b1 for more guests.
   !   limit  HA drops --bwlimit, so its guests get their commands once datacenter.cfg has the limit.
 
 HA migrates up to 8 at once (max_workers), which share the limit. Set it, and ask again.
@@ -307,15 +322,15 @@ func TestRefusals(t *testing.T) {
 
 // TestInsecure: a load through ssh does not show how fast a migration without ssh can get.
 func TestInsecure(t *testing.T) {
-	r := &Rehearsal{End: EndUnnoticed, Steps: []Step{{Load: 1000, Delivered: 1000, Intact: true}, {Load: 1600, Delivered: 1100}}}
+	r := &Rehearsal{End: EndUnnoticed, Steps: []Step{{Load: 100 * MiB, Delivered: 100 * MiB, Intact: true}, {Load: 160 * MiB, Delivered: 110 * MiB}}}
 	s := newScene()
 
-	if a := s.between(t, "a", "b").Conclude(r); a.Verdict != preflight.Yes {
+	if a := s.between(t, "a1", "b").Conclude(r); a.Verdict != preflight.Yes {
 		t.Error(textOf(t, a))
 	}
 
 	s.Settings.Insecure = true
-	if a := s.between(t, "a", "b").Conclude(r); a.Verdict != preflight.Conditional || a.Limit != 900 {
+	if a := s.between(t, "a1", "b").Conclude(r); a.Verdict != preflight.Conditional || a.Limit != 90*MiB {
 		t.Error(textOf(t, a))
 	}
 }

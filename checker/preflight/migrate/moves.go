@@ -94,6 +94,11 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 		a.add("guests", preflight.Condition, "These stay: %s.", preflight.Obstacles(staying))
 	}
 
+	if len(going) > 0 {
+		if text, remedy := preflight.FailedReplications(c.placement, going); text != "" {
+			a.add("replica", preflight.Condition, "%s First %s.", text, remedy)
+		}
+	}
 	if text := preflight.Unchecked(going); text != "" {
 		a.add("guests", preflight.Unseen, "%s", text)
 	}
@@ -159,7 +164,7 @@ func roomWords(plan placement.Plan, going []placement.Move) string {
 		sentences = append(sentences, "The guests take "+format.Bytes(taken)+" of memory.")
 	}
 	if len(left) > 0 {
-		sentences = append(sentences, "That leaves "+format.Few(left)+".")
+		sentences = append(sentences, "That leaves "+format.Few(left)+" for more guests.")
 	}
 
 	return strings.Join(sentences, " ")

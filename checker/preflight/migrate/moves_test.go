@@ -57,7 +57,7 @@ func TestMoves(t *testing.T) {
 		{"one cannot leave", "", device, but, "3 of 4 guests from a1 to a2, in at least 64 s. vm:103 cannot move."},
 		{"the named one cannot leave", "vm:103", device, no, "NO  vm:103 cannot move to a2.\nIn the way: vm:103 (passed-through device)."},
 		{"others are named", "100 101", device, yes, "2 guests"},
-		{"too little memory", "", func(s scene) { s.HA.Placement.Offers[1].Memory.Available = 20 * checkertest.GiB },
+		{"too little memory", "", func(s scene) { s.HA.Placement.Offers[1].Memory.Available = 22 * checkertest.GiB },
 			but, "vm:102 and vm:103 (it needs 8 GiB of memory, and 4 GiB are left on a2)"},
 
 		{"maintenance", "", func(s scene) { s.HA.Placement.Nodes[1].Maintenance = true }, no, "a2 is in maintenance."},

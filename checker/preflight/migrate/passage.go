@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
 // Judge returns the function with which a preflight.State asks about the migrations that empty a node. It gives the worst
@@ -26,7 +27,7 @@ func Judge(r *checker.Report, f *Facts, login Login, now time.Time) func(preflig
 			}
 		}
 
-		var unseen string
+		var unseen, possible string
 		for _, site := range slices.Sorted(maps.Keys(bySite)) {
 			c := newCase(r, f, now)
 			c.from, c.to = from, bySite[site]
@@ -36,11 +37,17 @@ func Judge(r *checker.Report, f *Facts, login Login, now time.Time) func(preflig
 
 			p := c.passage(t)
 			unseen = cmp.Or(unseen, p.Unseen)
+			if p.Verdict != preflight.No {
+				possible = cmp.Or(possible, fmt.Sprintf(" To move guests to %s only, ask 'quorumwatch preflight migrate %s %s'.",
+					format.Few(namesOf(c.to)), input.ShellWord(c.fromName), input.ShellWord(c.toName)))
+			}
 			if worst.Text == "" || severity(p.Verdict) > severity(worst.Verdict) {
 				worst = p
 			}
 		}
-		worst.Unseen = unseen
+		if worst.Unseen = unseen; worst.Verdict == preflight.No {
+			worst.Text += possible
+		}
 
 		return worst
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
@@ -239,13 +238,18 @@ func (c *Case) Conclude(r *Rehearsal) *Answer {
 	case len(open) == 0:
 		a.refuse(preflight.No, clauses(closed))
 
-	case result.Free:
-		full := r.Steps[len(r.Steps)-1]
-		a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("One connection carries %v at most. %s of that delayed no link.",
-			full.Delivered, format.Whole(time.Duration(full.Length))))
+	case result.Free && c.apart(a.Links):
+		a.decideApart(c)
+
+	case result.Free && c.needsNoLimit(a.traffic):
+		a.decideByPorts(c)
 
 	case c.limitHolds(a.traffic):
 		a.decideByLimit(c)
+
+	case result.Free:
+		a.Limit = result.Rate.withReserve()
+		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. One connection carried %v, and delayed no link.", a.Limit, result.Rate), unprovenAbove)
 
 	default:
 		step := r.Steps[r.best()]
@@ -257,7 +261,7 @@ func (c *Case) Conclude(r *Rehearsal) *Answer {
 
 	if a.Verdict <= preflight.Conditional {
 		c.checkWay(a)
-		a.mindGuests()
+		c.mindGuests(a)
 		c.addGuests(a, plan)
 		a.applyConditions()
 	}

@@ -19,7 +19,7 @@ type Result struct {
 	// Rate is the highest that did no harm. It is 0 if the first one did.
 	Rate Rate `json:"rate"`
 
-	// Free says that one connection carries no more, and that no link noticed it.
+	// Free says that one connection carries no more, and that no link noticed it. More connections may carry more.
 	Free bool `json:"free,omitempty"`
 
 	// Harmed says that Corosync noticed a higher rate. Delayed has the links that did, if that is known.
@@ -77,13 +77,6 @@ func (c *Case) rehearsed() *Result {
 	}
 
 	return nil
-}
-
-// rehearsedFreely reports whether no link noticed a rehearsal at full speed, and no migration did harm since.
-func (c *Case) rehearsedFreely() bool {
-	r := c.rehearsed()
-
-	return r != nil && r.Free && !slices.ContainsFunc(c.sameWay(), Job.Harmed)
 }
 
 // when returns "the rehearsal of 2 Jan".

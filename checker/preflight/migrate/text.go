@@ -232,7 +232,7 @@ func (a *Answer) stepLines() []string {
 	for i := max(0, len(steps)-shownSteps); i < len(steps); i++ {
 		note := ""
 		switch {
-		case a.Limit > 0 && i == a.Rehearsal.best():
+		case a.Limit > 0 && i == a.provingStep():
 			note = "<- the limit is a tenth lower"
 		case a.Rehearsal.End == EndUnnoticed && !steps[i].Intact:
 			note = "full"
@@ -246,6 +246,15 @@ func (a *Answer) stepLines() []string {
 	}
 
 	return lines
+}
+
+// provingStep returns the index of the step of the rehearsal from which the limit comes.
+func (a *Answer) provingStep() int {
+	if a.Rehearsal.End == EndUnnoticed && !a.Network.Insecure {
+		return len(a.Rehearsal.Steps) - 1
+	}
+
+	return a.Rehearsal.best()
 }
 
 // StepHeading is the heading of the table whose rows Step.Row returns.

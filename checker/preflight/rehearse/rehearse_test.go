@@ -193,9 +193,11 @@ func TestLines(t *testing.T) {
 		}
 
 		switch {
-		case (a.Verdict == preflight.Yes) == s.shared:
-			fail("the answer must be yes exactly if the line is not shared")
-		case s.shared && (a.Limit < s.capacity/2 || a.Limit > s.capacity*9/10):
+		case (a.Rehearsal.End == migrate.EndUnnoticed) == s.shared:
+			fail("the load must go unnoticed exactly if the line is not shared")
+		case a.Verdict != preflight.Conditional:
+			fail("one connection has proven more than its rate")
+		case a.Limit < s.capacity/2 || s.shared && a.Limit > s.capacity*9/10 || a.Limit > s.capacity:
 			fail("the limit is not from half to nine tenths of the line")
 		case s.shared && s.deepest > 700*time.Millisecond:
 			fail("the queue reached " + s.deepest.String())

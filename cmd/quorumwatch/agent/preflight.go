@@ -123,7 +123,7 @@ func verdictOf(a *preflight.Answer) *web.Verdict {
 		v.Advice = append(v.Advice, "Repair first: "+a.Repair+".")
 	}
 	if len(a.Stays) > 0 {
-		v.Advice = append(v.Advice, "Stays: "+format.Few(a.Stays)+".")
+		v.Advice = append(v.Advice, a.Staying())
 	}
 	if a.First != "" {
 		v.Advice = append(v.Advice, "First, and then ask again: "+a.First)
