@@ -150,6 +150,9 @@ func (r *Report) CablingBulletin() mesh.Cabling {
 	own := r.Standing.Cabling
 	c := mesh.Cabling{Known: true, DeviceKnown: own.DeviceKnown, DeviceLinks: linkBits(own.DeviceLinks), UnknownLinks: linkBits(own.UnknownLinks)}
 
+	if u := own.Users; u != nil {
+		c.Users = mesh.Users{Known: true, StorageKnown: u.StorageKnown, Guests: linkBits(u.Guests), Storage: linkBits(u.Storage), Switch: linkBits(u.Switch)}
+	}
 	for _, p := range r.Standing.Ports {
 		c.Ports = append(c.Ports, mesh.Part{Name: p.Name, Links: linkBits(p.Links)})
 	}

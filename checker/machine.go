@@ -14,6 +14,16 @@ type Machine struct {
 	Cabling Cabling       `json:"cabling"`
 }
 
+// LinkUsers has the links of a node whose ports or switches its guests need, too.
+type LinkUsers struct {
+	Guests  []int `json:"guests,omitempty"`  // Their bridges use a port of these links.
+	Storage []int `json:"storage,omitempty"` // The route to a server of their storage does.
+	Switch  []int `json:"switch,omitempty"`  // Either leads to a switch of these links, as far as LACP or LLDP names it.
+
+	// StorageKnown says that the ports towards all their shared storages are known, apart from the cluster's own Ceph.
+	StorageKnown bool `json:"storage_known"`
+}
+
 // Uplink is a switch through which all working ports of some links of a node lead.
 type Uplink struct {
 	ID    uint32 `json:"id"`   // It is the same on all nodes.

@@ -72,6 +72,8 @@ type Cabling struct {
 
 	Switches []Uplink    `json:"switches,omitempty"` // as far as LACP or LLDP names them
 	Faults   []PortFault `json:"faults,omitempty"`
+
+	Users *LinkUsers `json:"users,omitempty"` // absent: the agent does not tell
 }
 
 // Parts of a Standing that package whatif defines.

@@ -44,7 +44,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 	}
 
 	s := &checker.ClusterStatus{Diagnosis: checker.DiagnosisSafe, State: checker.Safe, Ground: checker.ReasonNone, Next: []checker.NextFailure{}, Present: present}
-	s.Cabling = &checker.Cabling{DeviceKnown: c.Device}
+	s.Cabling = &checker.Cabling{DeviceKnown: c.Device, Users: &checker.LinkUsers{StorageKnown: true}}
 	switch state {
 	case Healthy:
 		s.Reason = format.TextOf(fmt.Sprintf("any %d nodes may fail, but not site a", r.Quorum.SpareNodes))

@@ -18,6 +18,16 @@ type Cabling struct {
 	Ports    []Part      // Each carries several links.
 	Switches []Part      // Each is the only switch of its links.
 	Faults   []PortFault // at most 4
+
+	Users Users
+}
+
+// Users says which links have something in common with the guests of the author.
+type Users struct {
+	Known        bool // An older agent does not tell it.
+	StorageKnown bool
+
+	Guests, Storage, Switch uint8
 }
 
 // Part is a port or a switch, with the links that need it.
@@ -76,6 +86,10 @@ func (c *Cabling) encode() []byte {
 		}
 	}
 
+	if u := c.Users; u.Known {
+		r = append(r, flags(u.StorageKnown), u.Guests, u.Storage, u.Switch)
+	}
+
 	return r
 }
 
@@ -88,6 +102,10 @@ func (d *decoder) cabling() Cabling {
 		f := PortFault{Links: d.byte(), Kind: d.byte(), Port: d.name(), Bond: d.name()}
 		f.Working, f.Speed, f.Usual = number(), number(), number()
 		c.Faults = append(c.Faults, f)
+	}
+
+	if len(d.data) > 0 {
+		c.Users = Users{Known: true, StorageKnown: d.byte()&1 != 0, Guests: d.byte(), Storage: d.byte(), Switch: d.byte()}
 	}
 
 	return c

@@ -12,6 +12,7 @@ func cabled() Cabling {
 		Ports:    []Part{{Name: "eno1+eno2", Links: 3}},
 		Switches: []Part{{ID: 0xfedcba98, Name: "sw1", Links: 3}},
 		Faults:   []PortFault{{Port: "eno2", Bond: "bond0", Links: 3, Kind: 1, Working: 1}, {Port: "eno1", Kind: 4, Speed: 100, Usual: 25000}},
+		Users:    Users{Known: true, StorageKnown: true, Guests: 1, Storage: 2, Switch: 3},
 	}
 }
 
@@ -31,6 +32,16 @@ func TestCablingAndDisk(t *testing.T) {
 	want.Cabling.Switches[0].Name = "sw\x1b\xff" + strings.Repeat("é", 99)
 	if got, err = Decode(Encode(nil, want)); err != nil || !strings.HasPrefix(got.Cabling.Switches[0].Name, "swé") {
 		t.Errorf("a bad name gives %+v: %v", got.Cabling, err)
+	}
+}
+
+// TestCablingWithoutUsers: that of an older agent ends before them.
+func TestCablingWithoutUsers(t *testing.T) {
+	data := new(cabled()).encode()
+
+	d := decoder{data: data[:len(data)-4]}
+	if got := d.cabling(); d.short || got.Users != (Users{}) || len(got.Faults) != 2 {
+		t.Errorf("got %+v", got)
 	}
 }
 

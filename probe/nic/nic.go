@@ -2,7 +2,10 @@
 // physical ports at the bottom. Package kernel reads it.
 package nic
 
-import "net/netip"
+import (
+	"net/netip"
+	"slices"
+)
 
 // Interface is a network interface with one of this node's ring addresses.
 type Interface struct {
@@ -21,6 +24,27 @@ type Interface struct {
 
 	Also         []string `json:"also,omitempty"`          // further interfaces with this address, as in a full mesh
 	GuestsBeside bool     `json:"guests_beside,omitempty"` // Guests is false, but the bridge of some guests uses one of the ports
+
+	// GuestsAtSwitch says that the bridge of some guests leads to one of its switches.
+	GuestsAtSwitch bool `json:"guests_at_switch,omitempty"`
+}
+
+// SharesSwitch reports whether LLDP or LACP names one switch for both interfaces.
+func (i Interface) SharesSwitch(other Interface) bool {
+	theirs := other.switches()
+
+	return slices.ContainsFunc(i.switches(), func(id string) bool { return id != "" && slices.Contains(theirs, id) })
+}
+
+func (i Interface) switches() (ids []string) {
+	for _, p := range i.Ports {
+		ids = append(ids, p.Switch)
+	}
+	for _, b := range i.Bonds {
+		ids = append(ids, b.Partner)
+	}
+
+	return ids
 }
 
 // Bond is a bonding device.

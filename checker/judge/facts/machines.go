@@ -36,6 +36,9 @@ func statedMachine(node checker.NodeRef, c *mesh.Cabling) checker.Machine {
 	m := checker.Machine{Node: node}
 	m.Cabling = checker.Cabling{DeviceKnown: c.DeviceKnown, DeviceLinks: linksIn(c.DeviceLinks), UnknownLinks: linksIn(c.UnknownLinks)}
 
+	if u := c.Users; u.Known {
+		m.Cabling.Users = &checker.LinkUsers{Guests: linksIn(u.Guests), Storage: linksIn(u.Storage), Switch: linksIn(u.Switch), StorageKnown: u.StorageKnown}
+	}
 	for _, p := range c.Ports {
 		m.Ports = append(m.Ports, whatif.Port{Name: p.Name, Node: node.ID, Links: linksIn(p.Links)})
 	}

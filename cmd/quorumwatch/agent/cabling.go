@@ -65,11 +65,14 @@ func (h *hostFacts) readCabling(p *plan, ends []netdev.End) ([]nic.Interface, *c
 		h.log.Debug().Err(err).Msg("interfaces cannot be read")
 	}
 
-	var ring, towards []nic.Interface
+	var ring, towards, storage []nic.Interface
 	for _, i := range all {
-		if i.Link == devicePath {
+		switch i.Link {
+		case devicePath:
 			towards = append(towards, i)
-		} else {
+		case storagePath:
+			storage = append(storage, i)
+		default:
 			ring = append(ring, i)
 		}
 	}
@@ -80,7 +83,7 @@ func (h *hostFacts) readCabling(p *plan, ends []netdev.End) ([]nic.Interface, *c
 	cabling := &checker.Cabling{UnknownLinks: lint.LinksWithoutPort(p.config, ring)}
 	cabling.DeviceKnown = len(towards) > 0 && !slices.ContainsFunc(towards, func(i nic.Interface) bool { return len(i.Ports) == 0 })
 
-	for _, links := range lint.SharedPorts(all) {
+	for _, links := range lint.SharedPorts(slices.Concat(towards, ring)) {
 		if links[0] == devicePath {
 			cabling.DeviceLinks = append(cabling.DeviceLinks, links[1:]...)
 		}
@@ -90,6 +93,7 @@ func (h *hostFacts) readCabling(p *plan, ends []netdev.End) ([]nic.Interface, *c
 
 	cabling.Switches = uplinks(ring, p.config.Nodes)
 	cabling.Faults = h.speeds.faults(ring)
+	cabling.Users = linkUsers(ring, storage, ends)
 
 	return ring, cabling
 }

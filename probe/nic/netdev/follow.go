@@ -31,11 +31,13 @@ func AddPath(ends []End, link int, local, remote netip.Addr) []End {
 // Follow returns what carries each end, sorted by link. It leaves out those whose address no device has.
 func (s *Snapshot) Follow(ends []End) (out []nic.Interface) {
 	t := newTree(s)
-	busy := t.portsOfGuests()
+	guests := t.belowGuests()
+	busy := func(p nic.Port) bool { return hasPort(guests, p.Name) }
 
 	for _, end := range ends {
 		if i, found := t.follow(end); found {
-			i.GuestsBeside = !i.Guests && slices.ContainsFunc(i.Ports, func(p nic.Port) bool { return busy[p.Name] })
+			i.GuestsBeside = !i.Guests && slices.ContainsFunc(i.Ports, busy)
+			i.GuestsAtSwitch = i.SharesSwitch(guests)
 			out = append(out, i)
 		}
 	}
@@ -134,8 +136,8 @@ func (t *tree) holders(addr netip.Addr) (devices []*Device, first Address) {
 	return devices, first
 }
 
-// portsOfGuests returns the ports below the bridges that have guests.
-func (t *tree) portsOfGuests() map[string]bool {
+// belowGuests returns the ports and bonds below the bridges that have guests.
+func (t *tree) belowGuests() nic.Interface {
 	w := t.newWalk("")
 	for k := range t.Devices {
 		d := &t.Devices[k]
@@ -150,12 +152,11 @@ func (t *tree) portsOfGuests() map[string]bool {
 		}
 	}
 
-	ports := map[string]bool{}
-	for _, p := range w.found.Ports {
-		ports[p.Name] = true
-	}
+	return w.found
+}
 
-	return ports
+func hasPort(i nic.Interface, name string) bool {
+	return slices.ContainsFunc(i.Ports, func(p nic.Port) bool { return p.Name == name })
 }
 
 // Read takes a Snapshot and follows the ends.

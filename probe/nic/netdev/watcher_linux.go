@@ -41,7 +41,7 @@ func (w *Watcher) Read(ends []End) ([]nic.Interface, error) {
 		w.lldp = listeners{}
 	}
 
-	found := s.Follow(ends)
+	found, guests := s.Follow(ends), newTree(s).belowGuests()
 	used := func(name string) bool {
 		return slices.ContainsFunc(found, func(i nic.Interface) bool { return i.Name == name || slices.Contains(i.Below, name) })
 	}
@@ -53,12 +53,11 @@ func (w *Watcher) Read(ends []End) ([]nic.Interface, error) {
 	w.last, w.watched = s, nil
 	for k := range s.Devices {
 		d := &s.Devices[k]
-		if d.State == nil || !used(d.Name) {
-			continue
+		watched := d.State != nil && used(d.Name)
+		if watched {
+			w.watch(d)
 		}
-
-		w.watch(d)
-		if d.Physical {
+		if d.Physical && (watched || hasPort(guests, d.Name)) {
 			d.Neighbour = w.lldp.neighbour(time.Now(), d.Name)
 		}
 	}
