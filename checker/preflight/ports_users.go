@@ -55,7 +55,7 @@ func (s *State) checkLinkUsers(a whatif.Action) Check {
 	case len(unknown) > 0:
 		return Check{topicUnknown, Unseen, fmt.Sprintf("On %s, the way to a storage of the guests is unknown. Check that it does not use this port or switch.", format.Few(unknown))}
 	case len(silent) > 0:
-		return Check{"guests", Unseen, fmt.Sprintf("Whether guests or their storage use this port is not seen on %s.", format.Few(silent))}
+		return Check{"guests", Unseen, fmt.Sprintf("Whether guests or their storage use this port is not seen on %s.", format.Few(slices.Sorted(slices.Values(silent))))}
 	case a.At != 0:
 		return Check{"guests", Fine, "Neither guests nor their storage use this port."}
 	}

@@ -2,7 +2,6 @@ package rehearse_test
 
 import (
 	"io"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -140,17 +139,15 @@ func TestRealSeparateNetworks(t *testing.T) {
 		t.Error("before a rehearsal, the line behind the interface mig must be unknown")
 	}
 
-	// These nodes have no list of guests, which is the one thing that the answer may lack.
-	lacks := func(c preflight.Check) bool {
-		return c.Topic != "guests" && c.Mark != preflight.Fine && c.Mark != preflight.Note
-	}
-	if a := w.ask("a1", "a1", "b1", "--rehearse"); a.Verdict > preflight.Conditional || a.Limit > 0 || slices.ContainsFunc(a.Checks, lacks) {
-		t.Error("the answer is not yes")
+	// The line is far slower than the port, so the rehearsal proves only its rate.
+	a := w.ask("a1", "a1", "b1", "--rehearse")
+	if a.Rehearsal == nil || a.Rehearsal.End != migrate.EndUnnoticed || a.Verdict != preflight.Conditional || a.Limit == 0 {
+		t.Fatal("a link has noticed the load, or the answer has no limit")
 	}
 
 	w.migrateFor(30*time.Second, 0)
 	if w.tokenLosses() > 0 {
-		t.Error("the yes cost the token")
+		t.Error("a load on a separate network cost the token")
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // preflighter answers the questions of the page as the command preflight does. It runs no tool, so it does not ask Ceph,

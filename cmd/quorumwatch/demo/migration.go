@@ -14,6 +14,9 @@ const (
 	// rehearsedRate is what the invented rehearsals have shown.
 	rehearsedRate = 360 * migrate.MiB
 
+	// fullPort is what they have shown on a network of their own.
+	fullPort = 1100 * migrate.MiB
+
 	// migrationLimit is in datacenter.cfg if migrations share link 0. HA runs two at once on each of a site's two nodes.
 	migrationLimit = 80 * migrate.MiB
 )
@@ -40,7 +43,7 @@ func (d *Demo) inventWays(f *migrate.Facts, own corosync.Node) {
 
 	result := migrate.Result{Source: own.Name, Network: d.stage.migration, At: d.cluster.Start.Add(-24 * time.Hour), Rate: rehearsedRate}
 	if d.stage.migration.IsValid() {
-		way.Migration, result.Free = port(len(own.Addrs)), true
+		way.Migration, result.Free, result.Rate = port(len(own.Addrs)), true, fullPort
 	} else {
 		result.Harmed, result.Delayed = true, []int{0}
 	}
