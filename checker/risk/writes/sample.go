@@ -84,37 +84,81 @@ func sampleOf(c model.Cluster, link int, t *trace.Trace) *sample {
 	return s
 }
 
-// read returns the path with a number up to a slot. It notes its delays, and adds its packets to the blocks.
+// A silence is a run of slots in which nothing arrived. An agent that is short of CPU sends no probe in some of them.
+type silence struct {
+	from, until int // of the lost probes
+	lost        int
+	bounded     bool // Probes arrived before and after it.
+}
+
+// silences returns those with lost probes from slot first to just before slot end.
+func silences(series *trace.Series, first, end int) (all []silence) {
+	var open silence
+	for v := range series.Between(first, end) {
+		switch {
+		case v.State == trace.Lost && open.lost == 0:
+			open.from, open.until, open.lost = v.From, v.Until, v.Len()
+		case v.State == trace.Lost:
+			open.until, open.lost = v.Until, open.lost+v.Len()
+		case v.State == trace.Arrived:
+			if open.lost > 0 {
+				all = append(all, open)
+			}
+			open = silence{bounded: true}
+		}
+	}
+
+	if open.bounded = false; open.lost > 0 {
+		all = append(all, open)
+	}
+
+	return all
+}
+
+// read returns the path with a number up to a slot. It notes its delays, and adds its packets to the blocks. Only the time
+// since its last outage counts: a path that is down is no bad path, and one that has returned may have been repaired.
 func (s *sample) read(series *trace.Series, number, end int, lost, sent *[blocks]float64) (p samplePath) {
 	first, token := end-s.slots, s.cluster.Timeouts.Token
+	cell := func(slot int) *time.Duration { return &s.delays[(slot-first)*len(s.paths)+number] }
+	block := func(slot int) int { return (slot - first) * blocks / s.slots }
+
+	since, recent := first, silences(series, first, end)
+	for k, x := range slices.Backward(recent) {
+		if x.lost >= gapRun && time.Duration(x.until-x.from)*s.slot > token {
+			since, recent = x.until, recent[k+1:]
+			break
+		}
+	}
 
 	var single, counted, troubled float64
 	delay := totem.DefaultHandling
-	for v := range series.Between(first, end) {
-		isLost := v.State == trace.Lost
-		outage := isLost && (v.Until >= series.Next() || v.From == first || time.Duration(v.Len())*s.slot > token)
-		if v.State == trace.Arrived && v.Delay <= token {
+	for v := range series.Between(since, end) {
+		arrived := v.State == trace.Arrived
+		if arrived && v.Delay <= token {
 			delay = v.Delay
 		}
 
-		for slot := v.From - first; slot < v.Until-first; slot++ {
-			cell := &s.delays[slot*len(s.paths)+number]
-			*cell = delay
-
-			switch b := slot * blocks / s.slots; {
-			case v.State == trace.Unknown, outage:
-			case isLost && v.Len() >= gapRun:
-				*cell = -1
-				troubled++
-			case isLost:
-				lost[b], sent[b] = lost[b]+1, sent[b]+1
-				single, counted, troubled = single+1, counted+1, troubled+1
-			default:
-				sent[b], counted = sent[b]+1, counted+1
-				if delay > token/lateShare {
-					troubled++
-				}
+		for slot := v.From; slot < v.Until; slot++ {
+			if *cell(slot) = delay; !arrived {
+				continue
 			}
+			if sent[block(slot)], counted = sent[block(slot)]+1, counted+1; delay > token/lateShare {
+				troubled++
+			}
+		}
+	}
+
+	for _, x := range recent {
+		switch n, b := float64(x.lost), block(x.from); {
+		case !x.bounded: // It may be a part of an outage.
+		case x.lost >= gapRun:
+			for slot := x.from; slot < x.until; slot++ {
+				*cell(slot) = -1
+			}
+			troubled += n
+		default:
+			lost[b], sent[b] = lost[b]+n, sent[b]+n
+			single, counted, troubled = single+n, counted+n, troubled+n
 		}
 	}
 

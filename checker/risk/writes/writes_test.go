@@ -53,6 +53,28 @@ func during(percent float64, faulty func(at time.Duration) bool) line {
 	}
 }
 
+// starved returns a line whose probes are not sent for a fifth of each second.
+func starved(l line) line {
+	return func(at time.Duration, rng *rand.Rand) trace.Sample {
+		if at%time.Second >= 4*time.Second/5 {
+			return trace.Sample{}
+		}
+
+		return l(at, rng)
+	}
+}
+
+// then returns a line that changes at a time.
+func then(first line, from time.Duration, second line) line {
+	return func(at time.Duration, rng *rand.Rand) trace.Sample {
+		if at < from {
+			return first(at, rng)
+		}
+
+		return second(at, rng)
+	}
+}
+
 // record returns a minute of probes.
 func record(c model.Cluster, between line, seed uint64) *trace.Trace {
 	t := &trace.Trace{Slot: slot, Paths: map[trace.Path]*trace.Series{}}
@@ -156,6 +178,10 @@ func TestShapesOfFaults(t *testing.T) {
 		"one gap":                  {4, during(100, from(50*s, 53*s)), false},
 		"a cut":                    {4, during(100, from(45*s, 60*s)), false},
 		"a cut that has ended":     {4, during(100, from(42*s, 58*s)), false},
+		"a cut, few probes":        {4, starved(during(100, from(45*s, 60*s))), false},
+		"its end, few probes":      {4, starved(during(100, from(30*s, 55*s))), false},
+		"loss, few probes":         {4, starved(lossy(12, 0)), true},
+		"loss, and then a cut":     {4, then(lossy(20, 0), 55*s, lossy(100, 0)), false},
 		"a gap every 2 s":          {4, during(100, func(at time.Duration) bool { return at%(2*s) < 3*s/2 }), true},
 		"two nodes":                {2, lossy(20, 0), true},
 		"sixteen nodes":            {16, lossy(9, 0), true},
