@@ -80,13 +80,7 @@ const maxModelLen = 128
 func (c *Config) RuntimeValues() Map {
 	m := Map{}
 	t := c.Timeouts()
-	times, counts := runtimeValues(&t)
-	for name, d := range times {
-		m.setU32(name, uint64(d.Milliseconds()))
-	}
-	for name, n := range counts {
-		m.setU32(name, uint64(*n))
-	}
+	m.setTimeouts(t)
 	m.setU32("token_warning", uint64(c.Totem.TokenWarningPercent()))
 	m.setU32("knet_mtu", uint64(c.NetMTU))
 	m.setU32("knet_pmtud_interval", uint64(cmp.Or(c.Values.u32Or("totem.knet_pmtud_interval", 0), 30)))
@@ -113,6 +107,16 @@ func (c *Config) RuntimeValues() Map {
 		}
 	}
 	return m
+}
+
+func (m Map) setTimeouts(t totem.Timeouts) {
+	times, counts := runtimeValues(&t)
+	for name, d := range times {
+		m.setU32(name, uint64(d.Milliseconds()))
+	}
+	for name, n := range counts {
+		m.setU32(name, uint64(*n))
+	}
 }
 
 func (m Map) setU32(name string, n uint64) {

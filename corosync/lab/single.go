@@ -22,15 +22,17 @@ type SingleSpec struct {
 	Addrs    []netip.Addr          // addresses of the node, on one interface: /24 or /64 each
 	Hosts    map[string]netip.Addr // further lines of /etc/hosts
 	Dir      string                // directory of all runs; default /run/quorumlab
+	Scripts  []string              // lines for a shell, which run on the node when the daemon responds
 }
 
 // SingleResult is the result of starting the daemon.
 type SingleResult struct {
 	Accepted bool
-	Exit     int    // exit status if the daemon ended; -1 if a signal ended it
-	Output   string // standard output and error, including log messages unless the configuration redirects them
-	Cmap     []byte // accepted: corosync-cmapctl
-	Quorum   []byte // accepted: corosync-quorumtool -s; may be empty without a quorum provider
+	Exit     int      // exit status if the daemon ended; -1 if a signal ended it
+	Output   string   // standard output and error, including log messages unless the configuration redirects them
+	Cmap     []byte   // accepted: corosync-cmapctl
+	Quorum   []byte   // accepted: corosync-quorumtool -s; may be empty without a quorum provider
+	After    [][]byte // accepted: corosync-cmapctl after each of the scripts
 }
 
 const (
@@ -117,9 +119,23 @@ func (spec SingleSpec) run(ctx context.Context, dir string) (r SingleResult, err
 		if err == nil && strings.Contains(string(r.Cmap), "runtime.members.") {
 			r.Accepted = true
 			r.Quorum, _ = runIn(ctx, h.id.PID, "corosync-quorumtool", "-s") // fails without a quorum provider
-			return r, nil
+			r.After, err = runScripts(ctx, h.id.PID, spec.Scripts)
+			return r, err
 		}
 	}
+}
+
+// runScripts runs each script on a node, and returns the daemon's cmap after it.
+func runScripts(ctx context.Context, pid int, scripts []string) (cmaps [][]byte, err error) {
+	for _, script := range scripts {
+		cmap, err := runIn(ctx, pid, "sh", "-ec", script+"; corosync-cmapctl")
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", script, err)
+		}
+		cmaps = append(cmaps, cmap)
+	}
+
+	return cmaps, nil
 }
 
 // network creates the node's interface, which is connected to nothing.

@@ -18,9 +18,9 @@ type Cluster struct {
 	cfg   Config
 	ring  *totem.Ring
 	votes votequorum.Config
-	nodes []*node // ascending by id, as in the ring
-	links []int   // link numbers, as in the ring
-	fixed corosync.Runtime
+	nodes []*node          // ascending by id, as in the ring
+	links []int            // link numbers, as in the ring
+	fixed corosync.Runtime // as the file gives it
 	now   time.Time
 	out   []NodeEvent
 
@@ -58,7 +58,7 @@ func New(cfg Config) (*Cluster, error) {
 		return nil, fmt.Errorf("sim: quorum: %w", err)
 	}
 	cfg.Software = cmp.Or(cfg.Software, "3.1.10")
-	c := &Cluster{cfg: cfg, votes: votes, now: cfg.Start}
+	c := &Cluster{cfg: cfg, votes: votes, now: cfg.Start, fixed: conf.RuntimeAfter()}
 	for _, l := range conf.Links {
 		c.links = append(c.links, l.Number)
 	}
@@ -74,7 +74,6 @@ func New(cfg Config) (*Cluster, error) {
 			n.decide()
 		}
 	}
-	c.fixed = c.runtime()
 	if c.ring, err = totem.New(c.ringConfig()); err != nil {
 		return nil, fmt.Errorf("sim: %w", err)
 	}

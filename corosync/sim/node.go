@@ -23,6 +23,9 @@ type node struct {
 	reason string
 	since  time.Time
 
+	runtime corosync.Runtime
+	written []corosync.Edit // see WriteCmap
+
 	ring    corosync.RingID
 	present []uint32                // of the newest membership
 	members map[uint32]*memberInfo  // runtime.members, including former members
@@ -89,6 +92,10 @@ func (n *node) begin() {
 
 // reset resets the state, for a new process.
 func (n *node) reset() {
+	if n.runtime = n.c.fixed; n.written != nil {
+		n.written = nil
+		n.c.followTimers(n)
+	}
 	n.ring, n.decidedRing, n.present, n.decided = corosync.RingID{}, corosync.RingID{}, nil, nil
 	n.members = map[uint32]*memberInfo{}
 	n.history, n.result = votequorum.History{Members: []uint32{}, Waiting: n.c.cfg.Cold && n.c.votes.WaitForAll}, votequorum.Result{}
@@ -159,7 +166,7 @@ func (n *node) tokenLost(e totem.Event) {
 	}
 	n.srp.OperationalTokenLost++
 	n.tokenAt.Lost = n.c.now
-	t := n.c.cfg.Corosync.Timeouts()
+	t := n.runtime.Timeouts
 	n.log("notice", "TOTEM", "A processor failed, forming new configuration: token timed out (%dms), waiting %dms for consensus.",
 		t.Token.Milliseconds(), t.Consensus.Milliseconds())
 }
@@ -223,7 +230,7 @@ func (n *node) resume() {
 		return
 	}
 	n.setState(corosync.DaemonRunning, "")
-	threshold := n.c.cfg.Corosync.Timeouts().SchedulingPause()
+	threshold := n.runtime.Timeouts.SchedulingPause()
 	if d > threshold {
 		n.log("warning", "MAIN", "Corosync main process was not scheduled (@%d) for %0.4f ms (threshold is %0.4f ms). Consider token timeout increase.",
 			at.UnixMilli(), d.Seconds()*1000, threshold.Seconds()*1000)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // Status returns what corosync/ctl would report on a node. A node that does not exist has no Corosync.
@@ -20,7 +19,7 @@ func (n *node) status() corosync.Status {
 	s := corosync.Status{
 		At: n.c.now, Daemon: n.state, Reason: n.reason, Since: n.since, TokenAt: n.tokenAt,
 		LocalID: n.id, RingID: n.c.shown(n.decidedRing), Members: n.memberList(), Quorum: n.quorumStatus(),
-		Links: n.linkList(), LinksAt: n.c.now, SRP: n.srp, Runtime: n.c.fixed,
+		Links: n.linkList(), LinksAt: n.c.now, SRP: n.srp, Runtime: n.runtime,
 		Ended: n.state == corosync.DaemonStopped && n.stoppedCleanly, LogSince: n.c.cfg.Start, Software: n.c.cfg.Software,
 		Device: n.qdevice.status(),
 	}
@@ -58,16 +57,4 @@ func (n *node) linkList() []corosync.LinkStatus {
 		}
 	}
 	return links
-}
-
-// runtime returns the effective values, which are always those of the file.
-func (c *Cluster) runtime() corosync.Runtime {
-	conf := c.cfg.Corosync
-	r := corosync.Runtime{Known: true, Timeouts: conf.Timeouts(), Links: map[int]totem.LinkTimeouts{}, Values: corosync.Map{}}
-	for _, l := range conf.Links {
-		r.Links[l.Number] = l.Params.Timeouts(r.Timeouts.Token)
-	}
-	maps.Copy(r.Values, conf.Values)
-	maps.Copy(r.Values, conf.RuntimeValues())
-	return r
 }

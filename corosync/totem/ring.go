@@ -166,6 +166,12 @@ func New(cfg Config) (*Ring, error) {
 	return r, nil
 }
 
+// SetTimeouts changes Totem's timers on all processors. A timer that runs keeps its old length.
+func (r *Ring) SetTimeouts(t Timeouts) {
+	r.cfg.Timeouts = t
+	r.t = timingOf(&r.cfg)
+}
+
 func timingOf(cfg *Config) timing {
 	t := cfg.Timeouts
 	return timing{

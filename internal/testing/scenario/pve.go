@@ -82,6 +82,8 @@ type pveNode struct {
 
 	writes writes
 
+	awaitsLRM bool // its guests of HA are down, until its LRM has its lock again
+
 	lrm, crm haDaemon
 	mux      mux
 	log      []logs.Event // of this boot

@@ -161,7 +161,8 @@ func (p *PVE) guestFiles(m fstest.MapFS, n *pveNode) {
 		if !slices.Contains(n.online, g.node) {
 			at = n.db.nodes[g.node].seen
 		}
-		if g.wanted() == "stopped" || !p.guestsStopped.IsZero() && at.After(p.guestsStopped) {
+		awaited := g.state != "" && p.node(g.node).awaitsLRM && p.node(g.node).on
+		if g.wanted() == "stopped" || awaited || !p.guestsStopped.IsZero() && at.After(p.guestsStopped) {
 			status = "stopped"
 		}
 		fmt.Fprintf(&rrd, "pve-vm-9.0/%d:1:guest%[1]d:%s:0:%d:1\n", g.vmid, status, at.Unix())

@@ -113,6 +113,8 @@ func (p *PVE) stepLRM(n *pveNode) {
 		d.state = lrmActive
 	}
 
+	n.awaitsLRM = n.awaitsLRM && d.state != lrmActive
+
 	if d.state != lrmLost {
 		p.writeStatus(n)
 		d.status = messages{fileMessages, p.now}

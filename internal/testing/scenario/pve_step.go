@@ -26,6 +26,22 @@ func (p *PVE) Restart(node uint32) {
 	})
 }
 
+// RestartWithoutGuests is Restart. The node's guests of HA stay down until its LRM has its lock again.
+func (p *PVE) RestartWithoutGuests(node uint32) {
+	p.Restart(node)
+	p.do(func() { p.node(node).awaitsLRM = true })
+}
+
+// RenewLocks lets all locks last for their whole time from now. After all nodes were fenced, real daemons took that long from
+// the return of the quorum.
+func (p *PVE) RenewLocks() {
+	p.do(func() {
+		for which, l := range p.shared.locks {
+			p.setLock(uint32(which), lock{p.now, l.owner})
+		}
+	})
+}
+
 // StartHA starts the CRM and the LRM of a node that has booted.
 func (p *PVE) StartHA(node uint32) {
 	p.do(func() {
