@@ -18,7 +18,7 @@ func inDanger(r *checker.Report) bool {
 		return n.Counting == checker.Yes && (n.Reset == nil || n.Reset.Latest > 0)
 	}
 	foreseen := func(i checker.Incident) bool {
-		return !i.ResetForeseen().IsZero() || i.Kind == incident.KindHALink && i.Severity == checker.Critical
+		return !i.ResetForeseen().IsZero() || i.Kind == incident.KindHALink && incident.Pressing(i.Instruction)
 	}
 	countdown := r.HA != nil && slices.ContainsFunc(r.HA.Nodes, counts) || slices.ContainsFunc(r.Incidents, foreseen)
 

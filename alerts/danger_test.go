@@ -28,6 +28,7 @@ func TestAllClearWaits(t *testing.T) {
 	fenced := checker.HANode{Name: "pve2", Counting: checker.Yes, Reset: &checker.Until{}}
 	lossy := checker.Incident{Key: "3,4@0", Cause: incident.Loss, Verdict: policy.Assessment{ActiveLevel: policy.Urgent}}
 	lastLink := checker.Incident{Key: "ha/link", Kind: incident.KindHALink, Severity: checker.Critical}
+	lastLink.Instruction.Action = incident.ActionRelieveRing
 
 	for name, c := range map[string]struct {
 		report checker.Report

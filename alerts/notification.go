@@ -37,6 +37,9 @@ type Notification struct {
 	// Reunited is true if the message reports the end of a split, or of the danger of one, whose fault goes on.
 	Reunited bool
 
+	// Restarted is true if the message tells, after the end of the danger, what HA has done about the guests of fenced nodes.
+	Restarted bool
+
 	// Phase is the news of a message about an outage, and Outage that outage. Incident is then the one that shows the news.
 	Phase  incident.Phase
 	Outage *incident.Outage

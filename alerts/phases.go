@@ -100,11 +100,14 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 
 	n := Notification{Reason: Worse, Severity: checker.Critical, Phase: o.Phase, Outage: o}
 	lost, lasts := l.untoldLoss(now, r, e)
-	untold := about.Muted == "" && o.Phase.Bad() && l.phaseUntold(now, o, e, about.Forced()) && !repeatsStall(r, e, about)
+	present := about.Muted == "" && o.Phase.Bad() && !endedLastLink(about)
+	untold := present && l.phaseUntold(now, o, e, about.Forced()) && !repeatsStall(r, e, about)
 
 	switch {
 	case lasts:
 		n.Phase, n.vital, about = phaseOfLoss(r), true, lost
+	case o.Phase == incident.PhaseRecovered && l.restartUntold(o, e):
+		n.Reason, n.Restarted, n.vital = Update, true, true
 	case o.Phase == incident.PhaseRecovered && l.clearUntold(r, e):
 		n.Reason = Update
 	case o.Fenced.After(l.fencesToldAt(e)):
@@ -126,6 +129,18 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 	n.Reunited = n.Phase == incident.PhaseRecovered && n.Reason == Update && len(about.Alarm.Summary) == 0
 
 	return n, true
+}
+
+// endedLastLink reports whether an incident is about a last link whose danger has passed. A page about it would be late.
+func endedLastLink(i *checker.Incident) bool {
+	return i.Kind == incident.KindHALink && !incident.Pressing(i.Instruction)
+}
+
+// restartUntold reports whether HA has started the guests of fenced nodes since the last message about their outage.
+func (l *ledger) restartUntold(o *incident.Outage, e Entry) bool {
+	awaited := e.Phase != incident.NoPhase && e.Phase != incident.PhaseRestarted && !e.Over
+
+	return awaited && l.config.SendResolved && !l.wary && o.Restarted.After(l.toldAt(e))
 }
 
 // phaseUntold reports whether a bad phase is newer than the last message.

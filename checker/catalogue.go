@@ -21,6 +21,7 @@ type Entry struct {
 	Advice   string        // what to do next
 	Delay    time.Duration // how long the condition must hold before it is reported
 	Ring     bool          // may be a symptom of any fault of the ring: belongs to the worst open incident
+	Reloads  bool          // its advice reloads Corosync
 	page     string        // with the runbook; "": RunbookBase
 }
 
@@ -72,6 +73,8 @@ const (
 	CodeFence             = "fence-countdown"
 	CodeNoCluster         = "no-cluster"
 	CodeDisarmed          = "ha-disarmed"
+	CodeMaintenance       = "ha-maintenance"
+	CodeRelief            = "emergency-timers"
 	CodeProxmox           = "proxmox-unread"
 	CodeNobodyNotified    = "nobody-notified"
 	CodeNoReceiver        = "no-receiver"
@@ -124,10 +127,12 @@ var catalogue = append([]Entry{
 	{Code: CodeNoSpareVotes, Severity: Warning, Ring: true, Advice: "start the missing nodes before you stop another one; a cluster with an even number of nodes needs a QDevice"},
 	{Code: CodeConfigError, Severity: Warning, Advice: "correct the file; `corosync -t` checks it. The agent continues with the last good one"},
 	{Code: CodeProbeKey, Severity: Warning, Advice: "make the file readable by the agent and identical on all nodes; or set probe.auth and probe.key_file"},
-	{Code: CodeConfigWarning, Severity: Warning, Advice: "correct the key, raise config_version, and reload"},
+	{Code: CodeConfigWarning, Severity: Warning, Reloads: true, Advice: "correct the key, raise config_version, and reload"},
 	{Code: CodeFence, Severity: Critical, Advice: "remove the cause before the deadline; killing pve-ha-lrm or pve-ha-crm fences the node at once"},
 	{Code: CodeNoCluster, Severity: Info, Advice: "nothing to do: the agent begins to watch when the node creates or joins a cluster"},
 	{Code: CodeDisarmed, Severity: Warning, Advice: "when the work is done: `ha-manager crm-command arm-ha`"},
+	{Code: CodeMaintenance, Severity: Warning, Advice: "when the work is done: `ha-manager crm-command node-maintenance disable NODE`"},
+	{Code: CodeRelief, Severity: Warning, Advice: "after the repair, undo the emergency step with the command that `quorumwatch status` shows"},
 	{Code: CodeProxmox, Severity: Warning, Delay: settle, Advice: "without it, fencing and guests are unknown; everything else continues"},
 	{Code: CodeNobodyNotified, Severity: Critical, Advice: "the agent's log shows each receiver's response: correct its address, token or network; add a second receiver that uses another route"},
 	{Code: CodeNoReceiver, Severity: Info, Advice: "add one under `alerts.receivers`; if another system warns you: `quorumwatch silence --fault " + CodeNoReceiver + ":alerts --reason TEXT`"},
@@ -139,13 +144,13 @@ var catalogue = append([]Entry{
 	{Code: CodeSharedConfig, Severity: Warning, Advice: "`quorumwatch config check` shows the mistake; correct it on any node"},
 	{Code: topology.LocalUnknown, Severity: Warning, Advice: "the name or ring0_addr of one node{} must match this host"},
 	{Code: topology.MemberUnknown, Severity: Warning, Delay: settle, Advice: "compare corosync.conf on all nodes"},
-	{Code: topology.RuntimeDrift, Severity: Warning, Delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},
+	{Code: topology.RuntimeDrift, Severity: Warning, Reloads: true, Delay: settle, Advice: "`corosync-cfgtool -R` reloads; some keys need a restart; Corosync before 3.1.10-pve1 applies derived knet timers only at the second reload"},
 	{Code: topology.ConfigVersion, Severity: Warning, Delay: settle, Advice: "compare the files before any Corosync is restarted: a node with an older version may be refused, or stop the others"},
-	{Code: topology.TokenDiffers, Severity: Warning, Delay: settle, Advice: "reload with `corosync-cfgtool -R`; compare corosync.conf on all nodes"},
+	{Code: topology.TokenDiffers, Severity: Warning, Reloads: true, Delay: settle, Advice: "reload with `corosync-cfgtool -R`; compare corosync.conf on all nodes"},
 	{Code: topology.ExpectedVotes, Severity: Warning, Delay: settle, Advice: "keep the missing nodes off until they can rejoin: with a lower number both halves of a cluster can have quorum"},
-	{Code: topology.NodeVotes, Severity: Warning, Delay: settle, Advice: "compare quorum_votes on all nodes, then reload"},
-	{Code: topology.QuorumOptions, Severity: Warning, Advice: "see votequorum(5); drop one of the options while every node is a member"},
-	{Code: topology.ProxmoxConfig, Severity: Warning, Delay: 3 * settle, Advice: "`diff /etc/pve/corosync.conf /etc/corosync/corosync.conf`; edit only the one in /etc/pve, which pmxcfs installs as soon as it is saved, unless its config_version is lower: `systemctl status pve-cluster`"},
+	{Code: topology.NodeVotes, Severity: Warning, Reloads: true, Delay: settle, Advice: "compare quorum_votes on all nodes, then reload"},
+	{Code: topology.QuorumOptions, Severity: Warning, Reloads: true, Advice: "see votequorum(5); drop one of the options while every node is a member"},
+	{Code: topology.ProxmoxConfig, Severity: Warning, Reloads: true, Delay: 3 * settle, Advice: "`diff /etc/pve/corosync.conf /etc/corosync/corosync.conf`; edit only the one in /etc/pve, which pmxcfs installs as soon as it is saved, unless its config_version is lower: `systemctl status pve-cluster`"},
 	{Code: topology.ProxmoxNodes, Severity: Warning, Delay: 3 * settle, Advice: "compare `pvecm nodes`, /etc/pve/nodes and the nodelist; a node that was removed leaves its directory behind"},
 	{Code: topology.ProxmoxMembers, Severity: Warning, Delay: 2 * settle, Advice: "on that node: `systemctl status pve-cluster`"},
 	{Code: topology.ProxmoxQuorum, Severity: Warning, Delay: 2 * settle, Advice: "compare `cat /etc/pve/.members` with `corosync-quorumtool -s`; a restart of pve-cluster updates the first"},

@@ -42,6 +42,7 @@ const (
 	DiagnosisDisk        Diagnosis = "disk"          // the disk of a node keeps its pmxcfs from writing
 	DiagnosisStorage     Diagnosis = "storage"       // a node reports no status, as when a storage hangs
 	DiagnosisLastPort    Diagnosis = "last-port"     // a bond that carries all links of a node has one port left
+	DiagnosisGuestsDown  Diagnosis = "guests-down"   // guests went down with their node, and HA has yet to start them
 	DiagnosisForecast    Diagnosis = "forecast"      // the network is expected to cost the token, and no place is known for that
 	DiagnosisReturning   Diagnosis = "returning"     // faults come and go: the cluster is unstable
 	DiagnosisEased       Diagnosis = "eased"         // an incident is in its calm period, but some fault goes on

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
@@ -13,13 +12,26 @@ import (
 
 const priceOfDisarming = "The guests keep running, but HA recovers none"
 
-// onLastLink words the emergency step. HA cannot be disarmed before it, because that takes writes, too.
-func (in InstructionWords) onLastLink() wording {
+// onLastLink words the emergency step. HA cannot be disarmed before its timers are set, because that takes writes, too.
+func (in InstructionWords) onLastLink() (w wording) {
 	if in.Action != incident.ActionRelieveRing {
 		return wording{}
 	}
 
+	when := "at once"
+	if in.Queue.Full() {
+		w, when = in.limitTraffic().closed(), "if that does not help at once"
+	}
+
 	disarm, arm := in.disarming()
+	switch r := in.Relief; {
+	case r == nil || r.Apply == "" || len(r.Lacking) == 0:
+		w = w.then("%s, disarm HA: %s", when, disarm)
+	case len(r.Set) == 0:
+		w = w.then("%s, on every node, run `%s`", when, r.Apply).then("then disarm HA: %s", disarm)
+	default:
+		w = w.then("%s, on %s, run `%s`", when, ListAllNodes(r.Lacking), r.Apply).then("then disarm HA: %s", disarm)
+	}
 
 	repair := PathsText(in.Target).String()
 	switch {
@@ -29,12 +41,14 @@ func (in InstructionWords) onLastLink() wording {
 		repair = "the other link, and only then " + repair
 	}
 
-	return step("at once, on every node, run `%s`", corosync.RelieveRing).
-		then("then disarm HA: %s", disarm).
-		then("repair %s", repair).
-		note("This can come too late").
-		note("%s, and Corosync takes longer to notice a failed node", priceOfDisarming).
-		note("After the repair, run `%s` on every node. To arm HA, %s", corosync.EndRelief, arm)
+	w = w.then("repair %s", repair).note("This can come too late")
+	if in.Relief == nil {
+		return w.note("%s. After the repair, %s", priceOfDisarming, arm)
+	}
+
+	return w.note("%s, and Corosync takes longer to notice a failed node", priceOfDisarming).
+		note("Do not reload Corosync: that discards the timers").
+		note("After the repair, run `%s` on every node. To arm HA, %s", in.Relief.Undo, arm)
 }
 
 // withDisarm adds the step that protects the nodes while another link carries the ring.

@@ -69,16 +69,3 @@ func (in InstructionWords) beforeFence(w wording) wording {
 
 	return in.inTime(w)
 }
-
-// onProtection words an action that ends a lapse.
-func (in InstructionWords) onProtection() wording {
-	switch in.Action {
-	case incident.ActionArmHA:
-		return step("when the work is done, run `%s` on any node", in.Command)
-	case incident.ActionStartAgent:
-		return step("run `%s` on %s", in.Command, ListNodes(in.Target.Nodes)).
-			note("If that does not help, `journalctl -u quorumwatch -n 50` there shows why")
-	}
-
-	return wording{}
-}

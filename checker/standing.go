@@ -25,8 +25,8 @@ type ClusterStatus struct {
 	// and Headline then consist of these.
 	Summary []format.Text `json:"summary,omitempty"`
 
-	// Lapses names the protection that is missing: first HA that is switched off, then members whose agent is away. With
-	// DiagnosisSafe, Reason begins with them.
+	// Lapses names the protection that is missing: first HA that is switched off, then members whose agent is away, maintenance,
+	// emergency timers and failing replications. With DiagnosisSafe, Reason begins with them.
 	Lapses []format.Text `json:"lapses,omitempty"`
 
 	// Incident is the key of the open incident to repair first, which has the fault and its effects.
@@ -118,7 +118,7 @@ const (
 	ReasonTokenLoss   ReasonCode = "token-loss"   // AtRisk: a token loss is expected soon
 	ReasonCeph        ReasonCode = "ceph"         // AtRisk: the members have too few of Ceph's monitors
 	ReasonDevice      ReasonCode = "device"       // AtRisk: a member has lost the quorum device, or its path to it is failing
-	ReasonHA          ReasonCode = "ha"           // AtRisk: HA stays disarmed, or its manager or an LRM does not work, or a disk or a storage that it needs
+	ReasonHA          ReasonCode = "ha"           // AtRisk: HA stays disarmed, or its manager or an LRM does not work, or a disk or a storage that it needs, or guests wait for it
 
 	ReasonCalm ReasonCode = "calm" // Recovering, or AtRisk if a fault goes on: an incident is in its calm period
 	ReasonNone ReasonCode = "none" // Safe

@@ -19,6 +19,7 @@ type Runtime struct {
 	Links    map[int]totem.LinkTimeouts // knet timers as cmap shows them
 	Values   Map                        // raw: runtime.config.*, runtime.votequorum.*, and the daemon's copy of the file (totem.*, nodelist.*, quorum.*, ...)
 	Drift    []Problem                  // differences between the running values and the file
+	Relief   Relief                     // the emergency step for this daemon and the file
 }
 
 const runtimePrefix = "runtime.config.totem."
@@ -137,12 +138,13 @@ func (c *Config) yesNo(key string, def uint64) uint64 {
 // Drift compares the values of a running daemon with those of its file. running is the output of corosync-cmapctl,
 // complete or partial. Its runtime.config.totem.* keys are compared with the effective values of the file, its totem.*,
 // nodelist.* and quorum.* keys with the keys of the file. Keys that this version of Corosync does not have, or adds
-// itself, are ignored. The result is ordered by section and key; Line is the line of the file that differs.
+// itself, are ignored, and so is the emergency step. The result is ordered by section and key; Line is the line of the file that differs.
 func Drift(c *Config, running Map) []Problem {
 	d := &validator{Config: c}
-	want := c.RuntimeValues()
+	step := c.Relief(running).Set
+	want := c.RuntimeAfter(step...).Values
 	for _, key := range slices.Sorted(maps.Keys(want)) {
-		if have, ok := running[key]; ok && have.Text != want[key].Text {
+		if have, ok := running[key]; ok && strings.HasPrefix(key, runtimePrefix) && have.Text != want[key].Text {
 			hint := "run `corosync-cfgtool -R`; some keys need a restart of Corosync"
 			if strings.HasSuffix(key, ".knet_ping_timeout") || strings.HasSuffix(key, ".knet_ping_interval") {
 				hint = "before 3.1.10-pve1 a reload applies the knet timers of the previous reload: run `corosync-cfgtool -R` again"
@@ -152,19 +154,19 @@ func Drift(c *Config, running Map) []Problem {
 		}
 	}
 	for _, section := range []string{"totem.", "nodelist.", "quorum."} {
-		d.driftSection(section, running)
+		d.driftSection(section, c.Values.edited(step...), running)
 	}
 	return d.problems
 }
 
 // driftSection compares the keys that the parser stored. Keys of different types are equal if their text is.
-func (v *validator) driftSection(prefix string, running Map) {
+func (v *validator) driftSection(prefix string, file, running Map) {
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(running)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
 		return // not read
 	}
 	const hint = "the file was changed but not loaded: run `corosync-cfgtool -R`, or restart Corosync"
 	keys := map[string]bool{}
-	for _, m := range []Map{v.Values, running} {
+	for _, m := range []Map{file, running} {
 		for key := range m {
 			if strings.HasPrefix(key, prefix) && !v.setByDaemon(key) {
 				keys[key] = true
@@ -172,7 +174,7 @@ func (v *validator) driftSection(prefix string, running Map) {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		want, written := v.Values[key]
+		want, written := file[key]
 		have, runs := running[key]
 		switch {
 		case !written:

@@ -46,6 +46,7 @@ func New(n alerts.Notification, full bool) Message {
 	default:
 		m.open(n, &i, full)
 	}
+	m.timers(n)
 	m.reporter(n)
 
 	if !full {

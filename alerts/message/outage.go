@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -29,7 +30,7 @@ func fenceSummary(n alerts.Notification) []format.Text {
 func leadsWithFences(n alerts.Notification) bool {
 	about := n.Phase == incident.PhaseFenced || n.Phase == incident.PhaseRestarted || n.Phase == incident.PhaseEnded && !n.Incident.Forced()
 
-	return about && len(fenceSummary(n)) > 0
+	return (about || n.Restarted) && len(fenceSummary(n)) > 0
 }
 
 // fenced adds the facts of a message about fences while the outage lasts.
@@ -144,15 +145,31 @@ func ringEffects(i *checker.Incident) string {
 	return strings.Join(clauses, "; ")
 }
 
-// stillBroken adds the dead links that outlast the alarm of another incident.
+// stillBroken adds the dead links that outlast the alarm of another incident, and the line that was too bad for HA.
 func (m *Message) stillBroken(n alerts.Notification, i *checker.Incident) {
 	if n.Report == nil {
 		return
 	}
 
 	for k := range n.Report.Incidents {
-		if other := &n.Report.Incidents[k]; other.Key != i.Key && other.Silent && !other.Resting() && other.Place.Link != incident.AllLinks {
+		other := &n.Report.Incidents[k]
+		dead := other.Silent && !other.Resting() && other.Place.Link != incident.AllLinks
+		tooBad := i.Kind == incident.KindHALink && other.Slow() && n.At.Sub(other.Warned) < policy.Apart
+		if other.Key != i.Key && (dead || tooBad) {
 			m.add("Still broken", "%s", other.Fault.Text)
+		}
+	}
+}
+
+// timers reminds the reader of good news that the emergency step is still in force.
+func (m *Message) timers(n alerts.Notification) {
+	if n.Report == nil || n.Status != alerts.Resolved && !n.Clear() && !n.Reunited {
+		return
+	}
+
+	for k := range n.Report.Findings {
+		if f := &n.Report.Findings[k]; f.Code == checker.CodeRelief {
+			m.add("Timers", "%s. %s", f.Title, format.Capital(f.Advice))
 		}
 	}
 }

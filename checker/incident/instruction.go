@@ -42,7 +42,7 @@ type Instruction struct {
 	// DownSince is since when all of them are down. It is zero if that is unknown.
 	DownSince time.Time `json:"down_since,omitzero"`
 
-	// Queue is the queue that ActionLimitTraffic empties, if it is known.
+	// Queue is the queue that ActionLimitTraffic empties, or the first step of ActionRelieveRing, if it is known.
 	Queue Queue `json:"queue,omitzero"`
 
 	// Cure is a setting with which Corosync tolerates the fault until the action has ended it.
@@ -59,6 +59,9 @@ type Instruction struct {
 	Disarm    bool   `json:"disarm,omitempty"`
 	HAVersion string `json:"ha_version,omitempty"`
 
+	// Relief has the commands of ActionRelieveRing and ActionEndRelief.
+	Relief *Relief `json:"relief,omitempty"`
+
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`
 
@@ -70,6 +73,16 @@ type Instruction struct {
 
 	// Deadline is the time from the Report until the action comes too late for one of them. It is nil if that is unknown.
 	Deadline *format.Seconds `json:"deadline,omitempty"`
+}
+
+// Relief is the emergency step for the present timers of a cluster. Its commands are lines for a shell.
+type Relief struct {
+	Apply string `json:"apply,omitempty"`
+	Undo  string `json:"undo"`
+
+	// Set are the members that have the step's timers, and Lacking those that do not.
+	Set     []model.NodeRef `json:"set,omitempty"`
+	Lacking []model.NodeRef `json:"lacking,omitempty"`
 }
 
 // Command is a program and its arguments.
@@ -94,6 +107,7 @@ const (
 	ActionFindCause Action = "find-cause" // the fault has ended
 	ActionReadLog   Action = "read-log"   // nothing explains what the ring has lost
 	ActionAwaitRing Action = "await-ring" // the paths work again, and Corosync has yet to take the nodes back
+	ActionAwaitHA   Action = "await-ha"   // HA has yet to start the guests of fenced nodes
 )
 
 // The actions on paths.
@@ -159,10 +173,14 @@ const (
 	ActionClearError     Action = "clear-error"  // disable the guest, repair it, and start it
 )
 
-// The actions that restore protection after planned work.
+// The actions that restore protection.
 const (
 	ActionArmHA      Action = "arm-ha" // the command runs on any node
 	ActionStartAgent Action = "start-agent"
+
+	ActionEndMaintenance    Action = "end-maintenance" // the command runs on any node, with the name of each node of the target
+	ActionEndRelief         Action = "end-relief"      // undo the emergency step
+	ActionRepairReplication Action = "repair-replication"
 )
 
 // The actions on the hardware of nodes.

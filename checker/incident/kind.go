@@ -25,6 +25,10 @@ const (
 	KindHADisarmed Kind = "ha-disarmed" // HA has stayed disarmed
 	KindAgentAway  Kind = "agent-away"  // the agent of a member has stayed away
 
+	KindMaintenance Kind = "maintenance"      // a node has stayed in maintenance
+	KindRelief      Kind = "emergency-timers" // nobody has undone the emergency step
+	KindReplication Kind = "replication"      // a replication keeps failing
+
 	KindPort    Kind = "port"    // a bond has lost a port, or a port its speed
 	KindDisk    Kind = "disk"    // the disk below pmxcfs is full, nearly full or frozen
 	KindStorage Kind = "storage" // a node reports no status, as when a storage hangs
@@ -46,6 +50,9 @@ type Traits struct {
 
 	// Condition says that the fault has no effect on the paths and the token of the ring.
 	Condition bool
+
+	// Lapse says that protection is missing, and that nothing of the ring is broken. The headline names it in every state.
+	Lapse bool
 
 	// Runbook is its section in docs/runbooks.md.
 	Runbook string
@@ -136,12 +143,24 @@ var allKinds = []Traits{
 	// Planned work on a spare link is a likely way into this one.
 	{Kind: KindHALink, Cause: Watchdog, Key: "ha/link", Condition: true, Runbook: "ha-link", Finding: "path-loss", Muting: MutedNever},
 
-	// Protection that planned work has not restored.
+	// Protection that is missing.
 	{
 		Kind: KindHADisarmed, Cause: Watchdog, Key: "ha/disarmed", Condition: true,
-		Runbook: "ha-disarmed", Finding: "ha-disarmed", Muting: MutedBySilence,
+		Runbook: "ha-disarmed", Finding: "ha-disarmed", Muting: MutedBySilence, Lapse: true,
 	},
-	{Kind: KindAgentAway, Cause: Unknown, Key: "host/agent", Condition: true, Runbook: "agent", Finding: "agent-silent"},
+	{Kind: KindAgentAway, Cause: Unknown, Key: "host/agent", Condition: true, Runbook: "agent", Finding: "agent-silent", Lapse: true},
+	{
+		Kind: KindMaintenance, Cause: Watchdog, Key: "ha/maintenance", Condition: true,
+		Runbook: "maintenance", Finding: "ha-maintenance", Muting: MutedBySilence, Lapse: true,
+	},
+	{
+		Kind: KindRelief, Cause: Unknown, Key: "ring/timers", Condition: true,
+		Runbook: "ha-link", Finding: "emergency-timers", Muting: MutedBySilence, Lapse: true,
+	},
+	{
+		Kind: KindReplication, Cause: Watchdog, Key: "ha/replication", Condition: true,
+		Runbook: "replication", Finding: "replication-failing", Muting: MutedBySilence, Lapse: true, Once: true,
+	},
 
 	// Faults of a node's hardware.
 	{Kind: KindPort, Cause: Interface, Key: "host/port", Condition: true, Runbook: "port", Finding: "port-degraded", Once: true},

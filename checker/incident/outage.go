@@ -39,6 +39,9 @@ type Outage struct {
 	// Fenced is the time of the newest fence, once no further one is about to follow.
 	Fenced time.Time `json:"fenced,omitzero"`
 
+	// Restarted is when HA had started the guests of the fenced nodes, or had had the time for that.
+	Restarted time.Time `json:"restarted,omitzero"`
+
 	// Summary says in clauses who was fenced, and what has become of their guests.
 	Summary []format.Text `json:"summary,omitempty"`
 
@@ -106,6 +109,9 @@ type OutageInput struct {
 
 	// Loses says that this node is expected to lose its quorum, or has lost it.
 	Loses bool
+
+	// FateUnknown says that the last link is faulty, and that nobody knows yet whether HA stands it.
+	FateUnknown bool
 }
 
 // Alarming reports whether an open incident belongs to the outage.
@@ -118,7 +124,7 @@ func (i *Incident) Alarming() bool {
 // inDanger reports whether the alarm of such an incident lasts. An unstable cluster has only the alarms of the others.
 func (i *Incident) inDanger(now time.Time) bool {
 	if i.Traits().Condition {
-		return i.Kind == KindHALink && now.Sub(i.Warned) < policy.WarnAfter
+		return i.Kind == KindHALink && now.Sub(i.Warned) < policy.LastLinkClearAfter
 	}
 
 	return i.Alarm.Clear.IsZero()
@@ -205,8 +211,10 @@ func (o *Outage) followFences(in OutageInput, all []*Incident) {
 	case o.Fences[n-1].At.Sub(o.Fenced) > policy.Apart: // The node itself may correct the time a little.
 		o.Fenced, o.fencedAlone = o.Fences[n-1].At, in.Loses
 		o.enter(PhaseFenced, o.Fenced, o.Key)
-	case waited && !in.Loses && !slices.ContainsFunc(o.Fences, awaited) && o.Phase.Bad():
-		o.enter(PhaseRestarted, in.Now, o.Key)
+	case waited && !in.Loses && !slices.ContainsFunc(o.Fences, awaited):
+		if o.Restarted = in.Now; o.Phase.Bad() {
+			o.enter(PhaseRestarted, in.Now, o.Key)
+		}
 	}
 }
 
@@ -230,7 +238,7 @@ func (o *Outage) followDanger(in OutageInput, heard []*Incident) {
 		return !slices.ContainsFunc(seen, t.Equal)
 	}
 
-	standing, about := standingPhase(heard)
+	standing, about := standingPhase(in.Now, heard)
 	if standing != NoPhase && (isNew(about.Opened) || first) {
 		o.enter(standing, in.Now, about.Key)
 	}
@@ -281,8 +289,8 @@ func tellsResult(i *Incident, in OutageInput) bool {
 }
 
 // standingPhase returns the phase that stands for all further alarms, and its incident. It returns NoPhase if there is none.
-func standingPhase(heard []*Incident) (Phase, *Incident) {
-	if k := slices.IndexFunc(heard, func(i *Incident) bool { return i.Kind == KindHALink }); k >= 0 {
+func standingPhase(now time.Time, heard []*Incident) (Phase, *Incident) {
+	if k := slices.IndexFunc(heard, func(i *Incident) bool { return i.Kind == KindHALink && i.inDanger(now) }); k >= 0 {
 		return PhaseLastLink, heard[k]
 	}
 	if k := slices.IndexFunc(heard, func(i *Incident) bool { return i.Kind == policy.Unstable }); k >= 0 {
@@ -294,7 +302,7 @@ func standingPhase(heard []*Incident) (Phase, *Incident) {
 
 // followRecovery notes the end of the danger, when all alarms are over.
 func (o *Outage) followRecovery(in OutageInput, members []*Incident) {
-	if !o.Phase.Bad() || slices.ContainsFunc(members, func(i *Incident) bool { return i.inDanger(in.Now) }) {
+	if !o.Phase.Bad() || in.FateUnknown || slices.ContainsFunc(members, func(i *Incident) bool { return i.inDanger(in.Now) }) {
 		return
 	}
 
@@ -304,7 +312,13 @@ func (o *Outage) followRecovery(in OutageInput, members []*Incident) {
 		members = split
 	}
 
+	// A page about the last link has an emergency step, so it is the one to take back.
+	paged := func(i *Incident) bool { return i.Kind == KindHALink && !i.Warned.Before(o.Alarm) }
+
 	newest := slices.MaxFunc(members, func(a, b *Incident) int { return a.Alarm.Last.Compare(b.Alarm.Last) })
+	if k := slices.IndexFunc(members, paged); k >= 0 {
+		newest = members[k]
+	}
 	o.enter(PhaseRecovered, in.Now, newest.Key)
 }
 

@@ -119,3 +119,31 @@ func TestMutedAlarmIsNoOutage(t *testing.T) {
 	c.pass(10)
 	c.expect(t)
 }
+
+// TestNoRecoveryWhileFateIsUnknown: the alarm of a lossy last link ends before the model of HA's writes has answered.
+func TestNoRecoveryWhileFateIsUnknown(t *testing.T) {
+	c := newOutageCourse()
+	line := c.alarm("2@0")
+	c.pass(5)
+
+	c.in.Open[line].Alarm.Clear, c.in.FateUnknown = c.in.Now, true
+	c.pass(10)
+	c.expect(t, PhaseDanger)
+
+	c.in.FateUnknown = false
+	c.pass(1)
+	c.expect(t, PhaseDanger, PhaseRecovered)
+}
+
+// TestCutAfterLastLink: the incident of a last link stays open after its danger, and must not stand for the next alarm.
+func TestCutAfterLastLink(t *testing.T) {
+	c := newOutageCourse()
+	now := c.in.Now
+	c.in.Open = []Incident{{Key: "ha/link", Kind: KindHALink, Severity: Critical, Since: now, Opened: now, Warned: now}}
+	c.pass(15)
+	c.expect(t, PhaseLastLink, PhaseRecovered)
+
+	c.alarm("3,4")
+	c.pass(1)
+	c.expect(t, PhaseLastLink, PhaseRecovered, PhaseDanger)
+}

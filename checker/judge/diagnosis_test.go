@@ -202,6 +202,12 @@ func riskySituations() []situation {
 			ha.pass(130 * time.Second)
 			s.last = ha.last
 		}},
+		{checker.DiagnosisGuestsDown, checker.AtRisk, checker.ReasonHA, incident.ActionAwaitHA, "1 guest is down, and HA has yet to restart it", func(s *scene) {
+			ha := newHAScene(s.t)
+			ha.change = guestIn("fence")
+			ha.pass(5 * time.Second)
+			s.last = ha.last
+		}},
 		{checker.DiagnosisDisarmed, checker.AtRisk, checker.ReasonHA, incident.ActionArmHA, "HA has been disarmed for 1 h", func(s *scene) {
 			withHA(s, proxmox.HADisarmed, "")
 			s.stride(time.Second)

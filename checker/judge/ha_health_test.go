@@ -103,9 +103,9 @@ func TestHAFaults(t *testing.T) {
 			"no HA manager works", "systemctl start pve-ha-crm` on a1"},
 		{"error", guestIn("error"), time.Minute, "ha/error", checker.Critical, checker.Safe,
 			"vm:102 stays in the HA state error", "`ha-manager set vm:102 --state disabled`"},
-		{"fence", guestIn("fence"), 3 * time.Minute, "ha/fence", checker.Critical, checker.Safe,
+		{"fence", guestIn("fence"), 3 * time.Minute, "ha/fence", checker.Critical, checker.AtRisk,
 			"the lock of a2", "`journalctl -u pve-ha-crm -u pve-cluster` on a1"},
-		{"recovery", guestIn("recovery"), time.Minute, "ha/recovery", checker.Critical, checker.Safe,
+		{"recovery", guestIn("recovery"), time.Minute, "ha/recovery", checker.Critical, checker.AtRisk,
 			"HA finds no node for it", "bring a2 back"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -26,9 +26,10 @@ func TestPlannedWork(t *testing.T) {
 					in.Proxmox.HA.LRMs[i].Mode = mode
 				}
 			}
+			in.Proxmox.Guests, in.Proxmox.Services = in.Proxmox.Guests[:4], in.Proxmox.Services[:2] // b1 is empty.
 		}
 		s.run(30 * time.Second)
-		s.cut("b1")
+		s.isolate("b1", true)
 		s.run(10 * time.Second)
 		if all := s.last.Incidents; len(all) != 1 || (all[0].Muted != "") != muted || muted && !strings.Contains(all[0].Muted, "b1") {
 			t.Errorf("%s: %+v\n%s", mode, all, s.log())

@@ -76,7 +76,7 @@ func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCo
 		return checker.AtRisk, checker.ReasonTokenLoss
 	case checker.DiagnosisDevice:
 		return checker.AtRisk, checker.ReasonDevice
-	case checker.DiagnosisHAStuck, checker.DiagnosisDisarmed, checker.DiagnosisDisk, checker.DiagnosisStorage:
+	case checker.DiagnosisHAStuck, checker.DiagnosisDisarmed, checker.DiagnosisDisk, checker.DiagnosisStorage, checker.DiagnosisGuestsDown:
 		return checker.AtRisk, checker.ReasonHA
 	case checker.DiagnosisLastPort:
 		return checker.AtRisk, checker.ReasonNextFailure
@@ -99,7 +99,7 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 		named = cmp.Or(s.dividing, s.ofKind(incident.KindForcedQuorum), s.incidentWith(func(i checker.Incident) bool { return i.Forced() }))
 	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
 		named = s.withCountdown(s.counting)
-	case checker.DiagnosisExposed, checker.DiagnosisDevice:
+	case checker.DiagnosisExposed, checker.DiagnosisDevice, checker.DiagnosisGuestsDown:
 		named = s.pending
 	case checker.DiagnosisTokenAtRisk:
 		named = s.threat
@@ -116,7 +116,7 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 	case checker.DiagnosisDisarmed:
 		named = s.ofKind(incident.KindHADisarmed)
 	case checker.DiagnosisSafe, checker.DiagnosisUnobserved:
-		named = cmp.Or(s.first, s.ofKind(incident.KindAgentAway))
+		named = cmp.Or(s.first, s.incidentWith(func(i checker.Incident) bool { return i.Traits().Lapse && incident.Pressing(i.Instruction) }))
 	case checker.DiagnosisDisk:
 		named = s.ofKind(incident.KindDisk)
 	case checker.DiagnosisStorage:
@@ -145,6 +145,11 @@ func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incide
 	case checker.DiagnosisOutage, checker.DiagnosisSplit, checker.DiagnosisCutComing:
 		return s.forMissingNodes(asked)
 
+	case checker.DiagnosisGuestsDown:
+		if incident.AsksForWork(asked) {
+			return asked
+		}
+		return incident.Instruction{Action: incident.ActionAwaitHA}
 	case checker.DiagnosisEnded:
 		if i != nil && !i.Traits().Condition { // The headline says that its fault has ended.
 			return incident.Instruction{Action: incident.ActionFindCause}

@@ -78,6 +78,8 @@ func (s *situation) diagnose() checker.Diagnosis {
 		return checker.DiagnosisStorage
 	case describe.OnLastPort(f):
 		return checker.DiagnosisLastPort
+	case facts.AwaitedGuests(f) > 0:
+		return checker.DiagnosisGuestsDown
 	case next.Status.State == checker.SafetyUnknown:
 		return checker.DiagnosisUnobserved
 	case s.eased != nil, s.ended != nil && s.faultRemains():

@@ -86,6 +86,10 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		return conditionHeadline(describe.StorageConditions(f)[0])
 	case checker.DiagnosisLastPort:
 		return conditionHeadline(describe.PortCondition(f, describe.FaultyPorts(f)))
+	case checker.DiagnosisGuestsDown:
+		n := facts.AwaitedGuests(f)
+
+		return facts.HeadlineOf("%s %s down, and HA has yet to restart %s", format.Count(n, "guest"), format.Plural(n, "is", "are"), format.Plural(n, "it", "them"))
 	case checker.DiagnosisReturning:
 		return facts.Headline{Reason: s.unstable.Fault.Text}
 
@@ -111,7 +115,8 @@ func conditionHeadline(c describe.Condition) facts.Headline {
 func (s *situation) safeHeadline() facts.Headline {
 	h := s.Standing.Status.Headline
 
-	if !describe.HALapse(s.Facts).IsZero() || !facts.GuestsSurvive(s.Facts) { // The guests of a lost node may stay down.
+	atStake := !describe.HALapse(s.Facts).IsZero() || len(s.In.FailingReplications) > 0
+	if atStake || !facts.GuestsSurvive(s.Facts) { // The guests of a lost node may stay down, or lose data.
 		h.Reason = format.TextOf(facts.SurvivalText(s.Standing.Prospect, s.Standing.OneLinkAccepted, "quorum", facts.LowReserve(s.Facts)))
 	}
 	for _, text := range slices.Backward(s.lapses) {

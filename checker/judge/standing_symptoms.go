@@ -55,7 +55,7 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 
 	moment := incident.Moment{Now: f.Now, Divided: f.Split != nil, Resetting: s.counting != nil}
 	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
-		if isLapse(i) { // Their steps repair no other fault.
+		if i.Traits().Lapse { // Their steps repair no other fault.
 			continue
 		}
 		if s.first = i; incident.AsksForWork(i.Instruction) {
@@ -89,7 +89,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 		s.eased = i
 	case v.Level == policy.Unusual && i.Unusual != nil: // It costs nothing.
 		s.lasting = cmp.Or(s.lasting, i)
-	case isLapse(i) && !s.hasEnded(i): // The headline has it in every state.
+	case i.Traits().Lapse && !s.hasEnded(i): // The headline has it in every state.
 	case condition && !s.hasEnded(i), v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
 		s.lasting = cmp.Or(s.lasting, i)
 	case s.goesOn(i):
@@ -97,11 +97,6 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	case s.ended == nil || i.Warned.After(s.ended.Warned):
 		s.ended = i
 	}
-}
-
-// isLapse reports whether an incident is about missing protection, and not about a fault of the cluster.
-func isLapse(i *checker.Incident) bool {
-	return i.Kind == incident.KindHADisarmed || i.Kind == incident.KindAgentAway
 }
 
 // goesOn reports whether the words of an incident say that its fault lasts. A fault that Corosync only tolerates has not

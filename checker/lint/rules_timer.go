@@ -98,6 +98,9 @@ var timerRules = []Rule{
 		Fix:   "reload again (corosync-cfgtool -R), then check again",
 		check: func(c *check) {
 			running := c.Status.Runtime
+			if c.Config.Relief(running.Values).Active() { // The step leaves knet's timers alone on purpose, and a reload would cancel it.
+				return
+			}
 			for _, l := range c.Config.Links {
 				have, want := running.Links[l.Number].PingTimeout, l.Params.Timeouts(running.Timeouts.Token).PingTimeout
 				if running.Known && have > 0 && have != want {

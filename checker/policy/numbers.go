@@ -140,7 +140,8 @@ const (
 	// next failure fences nodes, and somebody may be about to restart the second switch.
 	LastSpareAfter = 2 * time.Minute
 
-	// ForgottenAfter is the wait of disarmed HA, and of a member whose agent is away. Chosen: planned work takes less.
+	// ForgottenAfter is the wait of disarmed HA, a node in maintenance, a member whose agent is away, and emergency timers
+	// that are no longer needed. Chosen: planned work takes less.
 	ForgottenAfter = time.Hour
 
 	// NoSpareAfter is the wait of any other warning. Chosen: a switch has restarted by then.
@@ -151,6 +152,10 @@ const (
 
 	// ClearAfter is how long a ring must be sound for an all-clear. Chosen: the bulletins have confirmed it by then.
 	ClearAfter = 4 * time.Second
+
+	// LastLinkClearAfter is how long HA must not depend on a link that is too bad for it. Derived: every LRM has renewed its
+	// watchdog by then.
+	LastLinkClearAfter = 10 * time.Second
 
 	// StallClearAfter is how much longer it waits after a stall. Chosen: an overloaded host stalls again within that time.
 	StallClearAfter = 30 * time.Second

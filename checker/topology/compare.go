@@ -51,7 +51,8 @@ func (m *merger) versions() {
 // tokens compares the effective token timeouts of the nodes. If they differ, the node with the shortest one loses the token first.
 func (m *merger) tokens() {
 	for _, v := range slices.SortedFunc(slices.Values(m.in.Views), func(a, b mesh.PeerStatus) int { return cmp.Compare(a.Node, b.Node) }) {
-		if m.c.TimeoutsFrom == fromRuntime && v.Corosync && v.Token != 0 && v.Token != m.c.Timeouts.Token {
+		alike := m.c.TimeoutsFrom == fromRuntime && v.Corosync && v.Relieved == m.c.Relief.Active()
+		if alike && v.Token != 0 && v.Token != m.c.Timeouts.Token {
 			m.report(TokenDiffers, m.nodeName(v.Node), "%s runs with a token timeout of %v, this node with %v", m.nodeName(v.Node), v.Token, m.c.Timeouts.Token)
 		}
 	}

@@ -175,6 +175,9 @@ func (m *merger) timeouts() {
 	case m.in.Config != nil:
 		m.c.Timeouts, m.c.TimeoutsFrom = m.in.Config.Timeouts(), "corosync.conf"
 	}
+	if m.in.Status.Daemon != corosync.DaemonStopped { // A daemon that waits for its ring may answer late, and keeps its timers.
+		m.c.Relief = run.Relief
+	}
 	for i, l := range m.c.Links {
 		if t, ok := run.Links[l.Number]; ok && m.c.TimeoutsFrom == fromRuntime && t.PingTimeout > 0 {
 			m.c.Links[i].Timers = t

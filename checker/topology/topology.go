@@ -9,6 +9,7 @@ package topology
 import (
 	"net/netip"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
@@ -17,12 +18,13 @@ import (
 type Cluster struct {
 	Name          string
 	ConfigVersion uint64
-	Local         uint32         // nodeid of the node this agent runs on; 0: unknown
-	Nodes         []Node         // ascending by ID
-	Links         []Link         // ascending by Number
-	Sites         []Site         // by the lowest id of their nodes; empty: there is only one, or they are unknown
-	Timeouts      totem.Timeouts // from the running daemon, or else from the file
-	TimeoutsFrom  string         // "runtime", "corosync.conf" or "" (unknown)
+	Local         uint32          // nodeid of the node this agent runs on; 0: unknown
+	Nodes         []Node          // ascending by ID
+	Links         []Link          // ascending by Number
+	Sites         []Site          // by the lowest id of their nodes; empty: there is only one, or they are unknown
+	Timeouts      totem.Timeouts  // from the running daemon, or else from the file
+	TimeoutsFrom  string          // "runtime", "corosync.conf" or "" (unknown)
+	Relief        corosync.Relief // the emergency step; zero unless the daemon's timers are known
 	Quorum        votequorum.Config
 	KnetMTU       int // totem.knet_mtu of the file; 0: knet discovers the MTU
 }

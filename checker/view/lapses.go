@@ -11,7 +11,7 @@ type lapse struct {
 	advice string // may be empty
 }
 
-// lapses returns what the reason of a headline does not say: that HA or an agent is off, or that messages reach nobody.
+// lapses returns what the reason of a headline does not say: the lapses of its status, and that messages reach nobody.
 func lapses(r *checker.Report) (all []lapse) {
 	if s := r.Standing; s != nil && s.Diagnosis != checker.DiagnosisSafe {
 		told := s.Lapses
@@ -39,7 +39,7 @@ func aboutReceivers(f *checker.Finding) bool {
 // isLapse reports whether the headline names a problem as a lapse.
 func (p problem) isLapse() bool {
 	if p.Incident != nil {
-		return p.Incident.Kind == incident.KindAgentAway && incident.Pressing(p.Instruction)
+		return p.Incident.Traits().Lapse && p.Incident.Kind != incident.KindHADisarmed && incident.Pressing(p.Instruction)
 	}
 
 	return aboutReceivers(p.Findings[0]) && p.Findings[0].Acknowledged == ""

@@ -82,6 +82,9 @@ type PeerStatus struct {
 
 	// Hangs says that its Corosync has not ended, but does not respond.
 	Hangs bool
+
+	// Relieved says that its Corosync runs with the timers of the emergency step.
+	Relieved bool
 }
 
 // DeliveryWindow describes the slots whose deliveries a PeerStatus contains.

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -51,7 +52,7 @@ func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) 
 	switch {
 	case len(tooBadOf(f, i)) == 0:
 	case len(f.Writes.Last) > 0:
-		return relief(f, in.Target)
+		return relief(f, in.Target, i.Queue)
 	default:
 		in.Disarm, in.HAVersion, in.Avoid = true, f.In.Proxmox.HAVersion, incident.AvoidOtherLinks
 	}
@@ -59,9 +60,38 @@ func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) 
 	return in
 }
 
-// relief returns the emergency step.
-func relief(f *facts.Facts, paths incident.Target) incident.Instruction {
-	return incident.Instruction{Action: incident.ActionRelieveRing, Target: paths, Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
+// relief returns the emergency step. No timer helps against a queue, so what fills one must stop first.
+func relief(f *facts.Facts, paths incident.Target, q incident.Queue) incident.Instruction {
+	in := incident.Instruction{Action: incident.ActionRelieveRing, Target: paths, Relief: reliefOf(f), Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
+	if q.Full() && !q.OnlyJitters() {
+		in.Queue = q
+	}
+
+	return in
+}
+
+// reliefOf returns the commands of the emergency step, and who has taken it. It returns nil if the step changes nothing.
+func reliefOf(f *facts.Facts) *incident.Relief {
+	step := f.In.Cluster.Relief
+	if len(step.Undo) == 0 {
+		return nil
+	}
+
+	lacking := slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return slices.Contains(f.Relieved, id) })
+
+	return &incident.Relief{
+		Apply: corosync.CmapCommands(step.Apply), Undo: corosync.CmapCommands(step.Undo),
+		Set: f.Refs(f.Relieved), Lacking: f.Refs(lacking),
+	}
+}
+
+// lastLinkClear says that HA no longer depends on a link that is too bad for it. It is empty until the ring has settled.
+func lastLinkClear(f *facts.Facts) []format.Text {
+	if !ringSettled(f) {
+		return nil
+	}
+
+	return []format.Text{format.TextOf("the danger of a fence is over"), quorumClause(f)}
 }
 
 // LastLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.
@@ -84,10 +114,11 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c := Condition{Condition: incident.KindHALink.Condition(checker.Critical, f.Now)}
 	c.Account.add(incident.EffectUnsettled, format.TextOf("Corosync stalls for so long that HA may not renew its watchdogs, even with quorum"))
 
+	var queue incident.Queue
 	where := incident.Target{Kind: incident.TargetPath, Nodes: f.Refs([]uint32{path.A}), Across: f.Refs([]uint32{path.B}), Link: path.Link}
 	for k := range open {
 		if i := &open[k]; slices.Contains(tooBadOf(f, i), path) && len(i.Fault.Where.Nodes) > 0 {
-			where = i.Fault.Where
+			where, queue = i.Fault.Where, i.Queue
 			c.Account.add(incident.EffectSecondFault, i.Fault.Text)
 			break
 		}
@@ -109,7 +140,7 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
 	c.Account.add(incident.EffectSecondFault, deadLinksText(f, where, open))
 
-	c.instruction = relief(f, where)
+	c.instruction = relief(f, where, queue)
 	c.instruction.Down = down
 	c.instruction = withDeadLinks(f, c.instruction, open)
 

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Disarmed HA and an agent that is away are in the headline at once, and become conditions when they seem forgotten.
+// Missing protection is in the headline at once, and becomes a condition when it seems forgotten.
 
 // protectionConditions reports the lapses that have outlasted any planned work.
 func protectionConditions(f *facts.Facts) (conditions []Condition) {
@@ -29,7 +29,7 @@ func protectionConditions(f *facts.Facts) (conditions []Condition) {
 		conditions = append(conditions, c)
 	}
 
-	return conditions
+	return slices.Concat(conditions, maintenanceConditions(f), reliefConditions(f), replicationConditions(f))
 }
 
 // disarmedFindings reports disarmed HA at once.
@@ -103,6 +103,15 @@ func Lapses(f *facts.Facts) (all []format.Text) {
 	}
 	if nodes, l := facts.AgentsAway(f, facts.Lapse.Active); len(nodes) > 0 {
 		all = append(all, awayAccount(f, nodes, l).Fault.Text)
+	}
+	if nodes, l := facts.InMaintenance(f, facts.Lapse.Active); len(nodes) > 0 {
+		all = append(all, maintenanceText(f, nodes, l))
+	}
+	if len(f.Relieved) > 0 {
+		all = append(all, reliefText(f))
+	}
+	if len(f.In.FailingReplications) > 0 {
+		all = append(all, replicationText(f))
 	}
 
 	return all

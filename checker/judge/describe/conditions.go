@@ -31,7 +31,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 	present = append(present, forcedConditions(f, open)...)
 
 	present = append(present, protectionConditions(f)...)
-	findings = append(findings, disarmedFindings(f)...)
+	findings = slices.Concat(findings, disarmedFindings(f), maintenanceFindings(f), reliefFindings(f))
 
 	ofHA, aboutHA := haConditions(f)
 	present = append(present, ofHA...)
@@ -52,6 +52,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 		mute(f, i)
 		notePart(f, i, open)
 		past := pastFault(f, i)
+		i.Alarm.Summary = nil
 
 		if n := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); n >= 0 {
 			c := &present[n]
@@ -62,6 +63,9 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 		}
 
 		instruct(i, incident.Instruction{Action: incident.ActionNone})
+		if i.Kind == incident.KindHALink {
+			i.Alarm.Summary = lastLinkClear(f)
+		}
 		if !past.IsZero() {
 			describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})
 		}
@@ -111,6 +115,12 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 		return format.Textf("HA depended on a link that was too bad for it for %s", lasted)
 	case incident.KindHADisarmed:
 		return format.Textf("HA was disarmed for %s", lasted)
+	case incident.KindMaintenance:
+		return format.Textf("%s in maintenance for %s", facts.NamesWithVerb(f.Refs(i.Peak.Nodes), "was", "were"), lasted)
+	case incident.KindRelief:
+		return format.Textf("the emergency timers were set for %s", lasted)
+	case incident.KindReplication:
+		return format.Textf("the replication from %s failed for %s", nodes, lasted)
 	case incident.KindAgentAway:
 		return format.Textf("%s ran without an agent for %s", nodes, lasted)
 	case incident.KindHAManager:

@@ -30,7 +30,7 @@ func allClear(f *facts.Facts, i *checker.Incident) []format.Text {
 		return nil
 	}
 
-	members, missing := facts.GroupOf(f, f.Refs(f.Daemon.Members)), facts.GroupOf(f, facts.NonMembers(f))
+	missing := facts.GroupOf(f, facts.NonMembers(f))
 	countedDown := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return !r.Since.Before(a.Since()) })
 
 	var over format.Text
@@ -45,7 +45,14 @@ func allClear(f *facts.Facts, i *checker.Incident) []format.Text {
 		over = format.TextOf("the cluster did not split")
 	}
 
-	return []format.Text{over, format.Textf("%s %s quorum", facts.GroupNameAfter(members, f, missing), members.Verb("has", "have"))}
+	return []format.Text{over, quorumClause(f)}
+}
+
+// quorumClause says that the members of a settled ring have quorum.
+func quorumClause(f *facts.Facts) format.Text {
+	members, missing := facts.GroupOf(f, f.Refs(f.Daemon.Members)), facts.GroupOf(f, facts.NonMembers(f))
+
+	return format.Textf("%s %s quorum", facts.GroupNameAfter(members, f, missing), members.Verb("has", "have"))
 }
 
 // removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which

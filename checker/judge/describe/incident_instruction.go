@@ -251,7 +251,7 @@ func (tell Describer) pathInstruction(i *checker.Incident, paths incident.Target
 		in.Queue = i.Queue
 	}
 
-	if mitigation := mitigationOf(f, i); mitigation != nil {
+	if mitigation := mitigationOf(f, i); mitigation != nil && !facts.ReloadHarms(f) {
 		if in.Absent = facts.NonMembers(f); len(in.Absent) == 0 {
 			in.Cure = mitigation
 		}
@@ -299,6 +299,10 @@ var pathActions = map[checker.Cause]incident.Action{
 func (tell Describer) AdviceFor(found *checker.Finding, e *checker.Entry) string {
 	if facts.ForcedQuorum(tell.Facts) && tell.aboutMissingNodes(found, e) {
 		return checker.InstructionWords(ForcedInstruction(tell.Facts)).String()
+	}
+
+	if e.Reloads && facts.ReloadHarms(tell.Facts) {
+		return keepRelief
 	}
 
 	if facts.AwaitsRing(tell.Facts) && tell.endsWithNewRing(found, e) {

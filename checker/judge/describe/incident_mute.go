@@ -28,6 +28,15 @@ func faultyParts(f *facts.Facts, kind incident.Kind, ofHA incident.HAFault) (par
 		for _, d := range f.Disks {
 			parts = append(parts, fmt.Sprintf("disk of node %d", d.Node.ID))
 		}
+	case incident.KindMaintenance:
+		nodes, _ := facts.InMaintenance(f, facts.Lapse.Forgotten)
+		for _, node := range nodes {
+			parts = append(parts, fmt.Sprintf("maintenance of node %d", node))
+		}
+	case incident.KindReplication:
+		for _, r := range f.In.FailingReplications {
+			parts = append(parts, fmt.Sprintf("replication of node %d", f.NodeID(r.Source)))
+		}
 	case incident.KindStorage:
 		for _, w := range facts.StaleStatuses(f) {
 			for _, v := range f.In.Proxmox.Services {
@@ -70,27 +79,31 @@ func whyMuted(f *facts.Facts, i *checker.Incident) (why, by string) {
 		return "", ""
 	}
 
-	unplanned := func(node uint32) bool { return !inMaintenance(f, node) }
-	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, unplanned) {
+	unplanned := func(node uint32) bool { return !isPlanned(f, node) }
+	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, unplanned) && !unsettles(f, i) {
 		by = "planned work on " + checker.Names(f.Refs(i.Place.Side))
 	}
 	return by, by
 }
 
-// inMaintenance reports whether a node is in maintenance according to Proxmox VE, or is being shut down or rebooted. An
-// LRM writes the mode "restart" for a reboot, but also when it is stopped alone: then the node does not leave the
-// membership cleanly.
-func inMaintenance(f *facts.Facts, node uint32) bool {
+// unsettles reports whether an incident keeps the ring from settling. That endangers all nodes, wherever its cause lies.
+func unsettles(f *facts.Facts, i *checker.Incident) bool {
+	return Divides(f, i) && !f.Split.Transitive || f.Ring.Unsettled && i.TokenLosses > 0
+}
+
+// isPlanned reports whether a node is being shut down or rebooted, or is in maintenance and has no guest to lose. An LRM writes
+// the mode "restart" for a reboot, but also when it is stopped alone: then the node does not leave the membership cleanly.
+func isPlanned(f *facts.Facts, node uint32) bool {
 	if !f.In.Proxmox.Known(proxmox.PartHA) {
 		return false
 	}
 
-	lrm, _ := f.In.Proxmox.HA.LRM(f.NodeName(node))
-	switch lrm.Mode {
-	case proxmox.LRMMaintenance, proxmox.LRMShutdown, proxmox.LRMReboot:
+	switch lrm, _ := f.In.Proxmox.HA.LRM(f.NodeName(node)); {
+	case lrm.Mode == proxmox.LRMShutdown, lrm.Mode == proxmox.LRMReboot:
 		return true
+	case f.Departed(node):
+		return lrm.Mode == proxmox.LRMRestart || lrm.InMaintenance()
 	}
 
-	reboots := lrm.Mode == proxmox.LRMRestart && f.Departed(node)
-	return reboots || lrm.State == proxmox.LRMMaintenance
+	return facts.UnderMaintenance(f, node) && !facts.MayRunGuests(f, node)
 }

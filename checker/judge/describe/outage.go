@@ -22,6 +22,8 @@ func StepOutage(f *facts.Facts, prev incident.Outage, r *checker.Report) inciden
 		Starting: f.Ago(f.Started) < policy.StartsWithin,
 		Decided:  r.Decided(),
 		Loses:    facts.LacksQuorum(f) || f.Split != nil && slices.Contains(f.Split.Loses, r.Node),
+
+		FateUnknown: facts.FateUnknown(f, prev.Alarm),
 	})
 	if o.Open() {
 		o.Summary = FenceClauses(f, o.Fences)

@@ -56,6 +56,12 @@ type Facts struct {
 	Grades       []grade
 	Damage       Damage
 
+	// FaultyLastLink says that two nodes depend on a path that loses or delays packets.
+	FaultyLastLink bool
+
+	// Relieved are the nodes on which somebody has taken the emergency step.
+	Relieved []uint32
+
 	// Device is nil if the cluster has no quorum device. DeviceStates has the order of its nodes.
 	Device       *checker.Device
 	DeviceStates []deviceState
@@ -91,7 +97,7 @@ type Facts struct {
 	// NoSpareSince is zero unless the cluster lacks a spare vote that it should have.
 	NoSpareSince time.Time
 
-	// Protection says for how long HA has been disarmed, and agents have been away.
+	// Protection says for how long planned work or the emergency step has not been undone.
 	Protection protection
 
 	// Writes says which paths are too bad for an armed HA.

@@ -99,6 +99,11 @@ func (m *haState) countGuests(s *proxmox.Snapshot) {
 	m.stopped = stopped
 }
 
+// MayRunGuests reports whether a node is not known to be without running guests.
+func MayRunGuests(f *Facts, node uint32) bool {
+	return !f.In.Proxmox.Known(proxmox.PartGuests) || len(f.guests[f.NodeName(node)]) > 0
+}
+
 // goesDown reports whether a node's watchdog counts down, or has reset it.
 func (m *haState) goesDown(name string) bool {
 	return slices.ContainsFunc(m.Resets, func(r ResetState) bool { return r.Name == name && (r.Running() || r.WentDown()) })
@@ -316,6 +321,7 @@ func (m *haState) wentDown(in *proxmox.FenceInput) bool {
 
 // haNode returns a node's watchdog as the Report has it.
 func haNode(f *Facts, fence *proxmox.Fence, guests int) checker.HANode {
+	lrm, _ := f.In.Proxmox.HA.LRM(fence.Node)
 	n := checker.HANode{
 		Name:     fence.Node,
 		Armed:    fence.Armed,
@@ -324,7 +330,7 @@ func haNode(f *Facts, fence *proxmox.Fence, guests int) checker.HANode {
 		Basis:    fence.From,
 		Guests:   guests,
 
-		Maintenance: putInMaintenance(f, fence.Node),
+		Maintenance: lrm.InMaintenance(),
 	}
 	if fence.Counting != checker.Yes {
 		return n

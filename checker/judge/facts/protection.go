@@ -6,17 +6,24 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Planned work disarms HA and stops agents, and a later step has to undo that. This file measures for how long that
-// step has been missing. Only the time that this agent has watched counts, so a cluster that was off does not start with an alert.
+// Planned work disarms HA, puts nodes into maintenance and stops agents, and the emergency step changes timers. A later step
+// has to undo that. This file measures for how long that step has been missing. Only the time that this agent has watched counts, so a cluster that was off does not start with an alert.
 
 // protection is what one Step passes to the next about that. It is stored, so that a restart does not begin the waits anew.
 type protection struct {
 	Disarmed Lapse `json:",omitzero"`
+
+	// Relief lasts while some node has the timers of the emergency step. The time in which they are needed does not count.
+	Relief Lapse `json:",omitzero"`
+
+	// Maintenance has the nodes in Proxmox VE's maintenance mode.
+	Maintenance []nodeLapse `json:",omitempty"`
 
 	// Agents has the peers whose agent has ever answered.
 	Agents []peerAgent `json:",omitempty"`
@@ -43,6 +50,12 @@ func (l Lapse) continued(now time.Time, passed time.Duration) Lapse {
 	}
 
 	return Lapse{l.Since, l.Lasted + passed}
+}
+
+// nodeLapse is a Lapse of one node.
+type nodeLapse struct {
+	Node uint32
+	Lapse
 }
 
 // peerAgent is the agent of another node.
@@ -76,6 +89,16 @@ func readProtection(f *Facts, prev protection) protection {
 		next.Disarmed = prev.Disarmed.continued(f.Now, passed)
 	}
 
+	switch {
+	case NeedsRelief(f):
+		next.Relief = prev.Relief.continued(f.Now, 0)
+	case len(f.Relieved) > 0:
+		next.Relief = prev.Relief.continued(f.Now, passed)
+	case f.Ago(f.Started) < HelloTime:
+		next.Relief = prev.Relief
+	}
+	next.Maintenance = readMaintenance(f, prev, passed)
+
 	for _, p := range f.Peers {
 		k := slices.IndexFunc(prev.Agents, func(a peerAgent) bool { return a.Node == p.Node.ID })
 
@@ -88,6 +111,53 @@ func readProtection(f *Facts, prev protection) protection {
 	}
 
 	return next
+}
+
+// readMaintenance continues the lapses of the nodes in maintenance. That mode outlasts a reboot.
+func readMaintenance(f *Facts, prev protection, passed time.Duration) (all []nodeLapse) {
+	pve := &f.In.Proxmox
+	if !pve.Known(proxmox.PartHA) && f.In.FollowsProxmox {
+		return slices.DeleteFunc(slices.Clone(prev.Maintenance), func(l nodeLapse) bool { return f.Node(l.Node) == nil })
+	}
+
+	for _, lrm := range pve.HA.LRMs {
+		id := f.NodeID(lrm.Node)
+		if id != 0 && lrm.InMaintenance() {
+			all = append(all, nodeLapse{id, prev.maintenanceOf(id).continued(f.Now, passed)})
+		}
+	}
+	slices.SortFunc(all, func(a, b nodeLapse) int { return cmp.Compare(a.Node, b.Node) })
+
+	return all
+}
+
+func (p *protection) maintenanceOf(node uint32) Lapse {
+	if k := slices.IndexFunc(p.Maintenance, func(l nodeLapse) bool { return l.Node == node }); k >= 0 {
+		return p.Maintenance[k].Lapse
+	}
+
+	return Lapse{}
+}
+
+// InMaintenance returns the nodes that are in maintenance in the given sense, and the longest of their lapses.
+func InMaintenance(f *Facts, counts func(Lapse) bool) (nodes []uint32, longest Lapse) {
+	for _, l := range f.Protection.Maintenance {
+		if !counts(l.Lapse) {
+			continue
+		}
+		if nodes = append(nodes, l.Node); l.Lasted >= longest.Lasted {
+			longest = l.Lapse
+		}
+	}
+
+	return nodes, longest
+}
+
+// UnderMaintenance reports whether somebody works on a node: its maintenance is young, or has been acknowledged.
+func UnderMaintenance(f *Facts, node uint32) bool {
+	l := f.Protection.maintenanceOf(node)
+
+	return l.Active() && (!l.Forgotten() || f.In.Acknowledged.Active().Has(incident.KindMaintenance.Traits().Key))
 }
 
 // agentAnswers reports whether a peer's agent answers the probes of this node, or those of another one.

@@ -63,6 +63,7 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.Forced = f.OwnSide.Result == incident.ResultForced
 	f.Grades = readGrades(f)
 	f.Damage = damageOf(f.Grades)
+	f.FaultyLastLink, f.Relieved = readFaultyLastLink(f, prev.Incidents.Open), readRelieved(f)
 
 	f.Machines, f.Disks = readMachines(f), readDisks(f)
 	f.Unrest = readUnrest(f, prev.unrest, prev.Incidents.Open)

@@ -2,6 +2,8 @@ package facts
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -25,6 +27,9 @@ type ResetState struct {
 
 	// Back says that the node has been heard since it went down.
 	Back bool `json:",omitempty"`
+
+	// Delayed is when HA last could not start guests, or has last started one of them.
+	Delayed time.Time `json:",omitzero"`
 }
 
 type downGuest struct {
@@ -36,8 +41,8 @@ type downGuest struct {
 type service struct{ SID, Name string }
 
 const (
-	// recoveredWithin is how long after a reset HA is expected to start the node's services: its lock must expire
-	// first.
+	// recoveredWithin is how long after a reset, or after the return of the quorum, HA is expected to start the node's
+	// services: its lock must expire first.
 	recoveredWithin = proxmox.LockLifetime + proxmox.WatchdogTimeout
 
 	// startingUp is how long a new agent needs to read files and log, and bootingUp how long a node needs to start
@@ -277,6 +282,9 @@ func followReset(f *Facts, r *ResetState) {
 	if r.WentDown() {
 		wrote := n != nil && lastWrite(&n.in).After(instants.Later(r.At, r.Since).Add(proxmox.LRMRound))
 		r.Back = r.Back || wrote || w.Booted.After(r.Since) || r.Node == f.Local.ID
+		if haIsHeldUp(f) && (r.Delayed.IsZero() || r.awaitsHA(f)) {
+			r.Delayed = f.Now
+		}
 		followServices(f, r, n)
 		followGuests(f, r)
 	}
@@ -297,17 +305,58 @@ func followGuests(f *Facts, r *ResetState) {
 		g := &f.In.Proxmox.Guests[k]
 		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || r.Back) {
 			r.Again = append(slices.Clip(r.Again), incident.Restart{Guest: guestName(g), Node: g.Node})
-			down[g.ID] = false
+			down[g.ID], r.Delayed = false, f.Now
 		}
 	}
 	r.Down = slices.DeleteFunc(slices.Clone(r.Down), func(g downGuest) bool { return !down[g.ID] })
 
-	r.Awaited = 0
+	r.Awaited = len(r.awaited(f))
+}
+
+// awaitsHA reports whether HA still has time to start the guests of a node that went down.
+func (r *ResetState) awaitsHA(f *Facts) bool {
+	return f.Ago(instants.Later(instants.Later(r.At, r.Since), r.Delayed)) < recoveredWithin
+}
+
+// awaited returns the services that are down since the reset, and that HA is expected to start.
+func (r *ResetState) awaited(f *Facts) (ids []string) {
+	if !r.WentDown() || !r.awaitsHA(f) {
+		return nil
+	}
+
 	for _, g := range r.Down {
-		if g.Managed && f.Ago(instants.Later(r.At, r.Since)) < recoveredWithin {
-			r.Awaited++
+		if g.Managed {
+			ids = append(ids, strconv.Itoa(g.ID))
 		}
 	}
+
+	return ids
+}
+
+// haIsHeldUp reports whether HA can start no guest now, as far as this node sees: there is no quorum or no settled ring, or
+// a new manager waits for the lock of the old one.
+func haIsHeldUp(f *Facts) bool {
+	awaitsLock := func(w HAWait) bool { return w.Fault == incident.HAManager && w.Lasted >= DoubtedAfter && !w.Stuck }
+
+	return !f.Daemon.Quorate() || f.Ring.Unsettled || slices.ContainsFunc(f.Health.Waits, awaitsLock)
+}
+
+// AwaitedGuests counts the guests that went down with their node, and that HA has yet to start. The manager's status also has
+// those of a fence that this agent has not seen.
+func AwaitedGuests(f *Facts) int {
+	var ids []string
+	for k := range f.Resets {
+		ids = append(ids, f.Resets[k].awaited(f)...)
+	}
+	for _, w := range f.Health.Waits {
+		if w.Urgent && (w.Fault == incident.HAFence || w.Fault == incident.HARecovery) {
+			_, id, _ := strings.Cut(w.Guest, ":")
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+
+	return len(slices.Compact(ids))
 }
 
 // hasQuorum reports whether a node is known to have quorum, without which it starts no guest: this node has it, and
@@ -394,7 +443,7 @@ func Countdowns(f *Facts) []incident.Countdown {
 	for _, r := range f.Resets {
 		out = append(out, incident.Countdown{
 			Reset: r.Reset, Fault: faultBehind(f, &r.Reset),
-			Waiting: r.WentDown() && len(r.Services) > 0 && f.Ago(instants.Later(r.At, r.Since)) < recoveredWithin,
+			Waiting: r.WentDown() && len(r.Services)+r.Awaited > 0 && r.awaitsHA(f),
 		})
 	}
 	return out

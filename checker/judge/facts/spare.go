@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // readSpare returns since when the cluster has lacked a spare vote that it should have, or zero if it does not. While
@@ -39,26 +38,16 @@ func lacksSpare(f *Facts) bool {
 	return f.Voting.Spare(votequorum.History{}, should, f.Device != nil).Nodes > 0
 }
 
-// ForgottenNodes returns the nodes that are not members, and for which nobody has given a reason.
+// ForgottenNodes returns the nodes that are not members, and for which nobody has given a reason. A mere shutdown is
+// none, because it does not say that somebody will start the node again.
 func ForgottenNodes(f *Facts) []uint32 {
 	var nodes []uint32
 	for _, p := range f.Peers {
 		id := strconv.FormatUint(uint64(p.Node.ID), 10)
 		usuallyOff := slices.Contains(f.In.UsuallyOff, p.Node.Name) || slices.Contains(f.In.UsuallyOff, id)
-		if !p.InRing() && !usuallyOff && !putInMaintenance(f, p.Node.Name) {
+		if !p.InRing() && !usuallyOff && !UnderMaintenance(f, p.Node.ID) {
 			nodes = append(nodes, p.Node.ID)
 		}
 	}
 	return nodes
-}
-
-// putInMaintenance reports whether an operator has put a node into Proxmox VE's maintenance mode. A mere shutdown does
-// not count, because it does not say that somebody will start the node again.
-func putInMaintenance(f *Facts, name string) bool {
-	if !f.In.Proxmox.Known(proxmox.PartHA) {
-		return false
-	}
-
-	lrm, found := f.In.Proxmox.HA.LRM(name)
-	return found && lrm.InMaintenance()
 }

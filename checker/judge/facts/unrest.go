@@ -31,7 +31,7 @@ func readUnrest(f *Facts, prev unrest, open []checker.Incident) unrest {
 	u := unrest{until: prev.until}
 
 	line := worstLine(f, prev, open)
-	onLastLink := len(prev.lastLink) > 0
+	onLastLink := len(prev.lastLink) > 0 || f.FaultyLastLink && len(f.Relieved) > 0 // With the step's timers, writes wait without a lost token.
 	lostToken := f.Ring.Forming || f.Ring.Repeats[0].Equal(f.Now)
 
 	switch {

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -102,4 +103,12 @@ func armedNodes(f *Facts) (names []string) {
 	}
 
 	return names
+}
+
+// FateUnknown reports whether armed nodes depend on a faulty link, and package writes has yet to judge the time since an alarm.
+func FateUnknown(f *Facts, alarm time.Time) bool {
+	answer := f.In.Writes
+	judged := answer != nil && f.Ago(answer.At) <= writes.Window && answer.At.Sub(alarm) >= writes.Window
+
+	return f.FaultyLastLink && !judged && len(armedNodes(f)) > 0
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -43,6 +44,7 @@ func ruleReplication(f *facts.Facts) (all []checker.Finding) {
 			Code:     checker.CodeReplication,
 			Severity: checker.Warning,
 			Subject:  r.Source,
+			Incident: incident.KindReplication.Traits().Key,
 			Title:    format.Textf("the replication of %s from %s to %s has failed %d times in a row", r.Guest, r.Source, r.Node, r.Failures),
 			Evidence: format.Values{"guest": r.Guest, "target": r.Node, "failures": r.Failures, "jobs": r.Jobs},
 		}

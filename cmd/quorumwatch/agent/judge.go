@@ -90,7 +90,8 @@ type merged struct {
 	guests   map[string]int // These are the last known numbers, by node.
 
 	// drift has the differences between plan and status. It is kept, because they take long to find and seldom change.
-	drift []corosync.Problem
+	drift  []corosync.Problem
+	relief corosync.Relief
 }
 
 func newJudge(c Config, in sources, out outputs) *judgeTask {
@@ -253,7 +254,7 @@ func (j *judgeTask) merge(now time.Time, status corosync.Status, views []checker
 		return
 	}
 	if p != nil && status.Runtime.Known && (p != m.plan || !m.status.Runtime.Known || !maps.Equal(status.Runtime.Values, m.status.Runtime.Values)) {
-		m.drift = corosync.Drift(p.config, status.Runtime.Values)
+		m.drift, m.relief = corosync.Drift(p.config, status.Runtime.Values), p.config.Relief(status.Runtime.Values)
 	}
 	m.at = now
 	m.plan = p
@@ -282,7 +283,7 @@ func (j *judgeTask) merge(now time.Time, status corosync.Status, views []checker
 			in.Node = p.local
 		}
 		if status.Runtime.Known {
-			in.Status.Runtime.Drift = m.drift
+			in.Status.Runtime.Drift, in.Status.Runtime.Relief = m.drift, m.relief
 		}
 	}
 	if in.Proxmox.Known(proxmox.PartGuests) {

@@ -48,6 +48,7 @@ type linkState struct {
 const shareFor = 10 * time.Second
 
 // Model returns the cluster that the margin simulates, or nil if there is none. Any goroutine may call it.
+// It lacks the timers of the emergency step: they repair no line, and have not always prevented the fence.
 func (m *liveMargin) Model() *model.Cluster { return m.model.Load() }
 
 // step runs the virtual rings over what is new in the record, a few times a second.
@@ -110,6 +111,10 @@ func (m *liveMargin) configure(state *merged) {
 		}
 	}
 	m.live.Configure(c)
+
+	if state.cluster.Relief.Active() {
+		c.Timeouts = state.plan.config.Timeouts()
+	}
 	m.model.Store(&c)
 }
 

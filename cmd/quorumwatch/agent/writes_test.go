@@ -9,7 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -49,7 +48,11 @@ func (w badLineWorld) lines(lasts time.Duration, links ...simnet.Link) {
 
 		return link
 	})
+	w.idle(lasts)
+}
 
+// idle lets some time pass, in which the links stay as they are.
+func (w badLineWorld) idle(lasts time.Duration) {
 	for end := time.Now().Add(lasts); time.Now().Before(end); w.pass(250 * time.Millisecond) {
 		w.pve.Step(time.Now(), func(node uint32) (scenario.Daemon, bool) { return w.Daemon(node), false })
 	}
@@ -105,7 +108,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 		const paged = "all four nodes may be fenced: link 1 is down, and the line between sites a and b on link 0 is too bad for HA"
 		w.lines(6*time.Second, jittery(0.12), simnet.Link{Down: true})
 		w.everyNodeHas(checker.NotSafe, paged)
-		if m := w.sent(paged); m == nil || !m.Critical || !strings.Contains(m.Text, corosync.RelieveRing) || !strings.Contains(m.Text, corosync.EndRelief) {
+		if m := w.sent(paged); m == nil || !m.Critical || len(cmapLine.FindAllString(m.Text, -1)) != 2 {
 			t.Errorf("the page is %+v", m)
 		}
 

@@ -37,7 +37,7 @@ var commandStarts = map[string][]Process{
 // asksNothing are the actions that promise no repair.
 var asksNothing = []incident.Action{
 	"", incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionCheckGuests,
-	incident.ActionWait, incident.ActionAwaitRing, incident.ActionExpectReset, incident.ActionAcceptReset,
+	incident.ActionWait, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionExpectReset, incident.ActionAcceptReset,
 }
 
 // remediesOf returns the ways to follow an instruction on a node. Each must keep its promise. There is none if the
@@ -76,7 +76,7 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 		return []remedy{{paths: []Paths{paths}, started: each(Power)}}
 	case incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRemoveBondMember:
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
-	case incident.ActionRelieveRing: // Only its last step: the simulated daemons take no timers, and HA stays armed.
+	case incident.ActionRelieveRing: // Only its last step. TestEmergencyStep sets the timers.
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
 	case incident.ActionRepairLostLinks:
 		return []remedy{{paths: []Paths{{A: []uint32{reader}, B: c.without([]uint32{reader}), Link: AllLinks}}}}

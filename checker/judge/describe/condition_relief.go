@@ -1,0 +1,54 @@
+package describe
+
+import (
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file reminds people to undo the emergency step.
+
+// keepRelief replaces all advice to reload Corosync while the step is needed.
+const keepRelief = "do not reload Corosync or change corosync.conf until the last link is repaired: a reload discards the emergency timers"
+
+// reliefConditions reports timers of the step that seem forgotten.
+func reliefConditions(f *facts.Facts) []Condition {
+	l := f.Protection.Relief
+	if !l.Forgotten() || len(f.Relieved) == 0 || facts.NeedsRelief(f) {
+		return nil
+	}
+
+	c := Condition{Condition: incident.KindRelief.Condition(checker.Warning, l.Since)}
+	c.Nodes, c.instruction = f.Relieved, endRelief(f)
+	c.Account.Fault = incident.Fault{Where: c.instruction.Target, Text: reliefText(f)}
+	c.Account.add(incident.EffectAtStake, format.TextOf("Corosync takes longer to notice a failed node"))
+
+	return []Condition{c}
+}
+
+// reliefFindings reports the timers at once.
+func reliefFindings(f *facts.Facts) []checker.Finding {
+	if len(f.Relieved) == 0 {
+		return nil
+	}
+
+	found := checker.Finding{Code: checker.CodeRelief, Severity: checker.Info, Subject: "corosync", Title: reliefText(f), Advice: keepRelief}
+	if !facts.NeedsRelief(f) {
+		found.Severity, found.Advice = checker.Warning, checker.InstructionWords(endRelief(f)).String()
+	}
+	if len(reliefConditions(f)) > 0 {
+		found.Incident = incident.KindRelief.Traits().Key
+	}
+
+	return []checker.Finding{found}
+}
+
+// endRelief returns the instruction that undoes the step.
+func endRelief(f *facts.Facts) incident.Instruction {
+	return incident.Instruction{Action: incident.ActionEndRelief, Target: checker.NodesTarget(f.Refs(f.Relieved)...), Relief: reliefOf(f)}
+}
+
+func reliefText(f *facts.Facts) format.Text {
+	return format.Textf("the emergency timers are set on %s", facts.GroupOf(f, f.Refs(f.Relieved)))
+}

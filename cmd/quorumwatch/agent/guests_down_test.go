@@ -1,0 +1,97 @@
+package agent_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+)
+
+// TestGuestsWaitForHA fences all nodes. They boot, and stay apart for a while. HA then starts their guests when the old locks
+// have expired.
+func TestGuestsWaitForHA(t *testing.T) {
+	tier.Long(t)
+
+	courses := map[string]struct {
+		apart time.Duration
+		after []simnet.Link
+	}{
+		"a late repair":      {200 * time.Second, nil},
+		"an early repair":    {10 * time.Second, nil},
+		"a fault that stays": {10 * time.Second, []simnet.Link{dead}},
+	}
+
+	for _, name := range tier.Pick(t, nil, []string{"a late repair"}, []string{"a late repair", "an early repair", "a fault that stays"}) {
+		t.Run(name, func(t *testing.T) {
+			inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
+				w.fenceAll()
+				w.idle(courses[name].apart)
+
+				for _, node := range allFour {
+					w.pve.StartHA(node)
+				}
+				w.pve.RenewLocks()
+				repaired := time.Now()
+				w.SetNetwork(nil)
+				w.lines(10*time.Second, courses[name].after...)
+
+				for w.guestsDown(1) {
+					for _, node := range allFour {
+						if s := w.Report(node).Standing; s.State < checker.AtRisk && w.guestsDown(node) {
+							t.Fatalf("%v after the repair, node %d is %v: %s", time.Since(repaired), node, s.State, s.Headline)
+						}
+					}
+					w.idle(time.Second)
+				}
+				running := time.Now()
+				if running.Sub(repaired) < 100*time.Second {
+					t.Fatalf("HA has taken only %v", running.Sub(repaired))
+				}
+
+				w.idle(20 * time.Second)
+				sent := w.sentSince(running.Add(-10 * time.Second))
+				if len(sent) != 1 || !strings.Contains(strings.Split(sent[0].Text, "\n")[0], "12 guests run again") {
+					t.Errorf("the guests run since %v, and the messages are %v", running, sent)
+				}
+				if s := w.Report(1).Standing; strings.Contains(s.Headline.String(), "wait") {
+					t.Errorf("the guests run: %s", s.Headline)
+				}
+			})
+		})
+	}
+}
+
+// fenceAll cuts all nodes apart until their watchdogs have reset them. They boot without HA's daemons, and stay apart.
+func (w badLineWorld) fenceAll() {
+	w.SetNetwork([]scenario.Fault{{NoDevice: allFour}})
+	w.setWeather(func(direction) simnet.Link { return dead })
+
+	var fenced []uint32
+	for len(fenced) < len(allFour) {
+		for _, node := range w.pve.Step(time.Now(), func(node uint32) (scenario.Daemon, bool) { return w.Daemon(node), false }) {
+			w.Stop(scenario.Stoppage{What: scenario.Power, Node: node})
+			fenced = append(fenced, node)
+		}
+		w.pass(250 * time.Millisecond)
+	}
+	w.idle(45 * time.Second)
+
+	for _, node := range allFour {
+		w.pve.RestartWithoutGuests(node)
+		readPVE(w.node(node), w.pve)
+		w.Start(scenario.Stoppage{What: scenario.Power, Node: node})
+	}
+}
+
+// guestsDown reports whether some guest of HA does not run according to the files of a node.
+func (w badLineWorld) guestsDown(node uint32) bool {
+	return slices.ContainsFunc(w.node(node).config.Proxmox.Latest().Guests, func(g proxmox.Guest) bool {
+		return g.ID%10 < 2 && g.Running != checker.Yes
+	})
+}
