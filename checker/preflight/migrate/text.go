@@ -232,10 +232,10 @@ func (a *Answer) stepLines() []string {
 	for i := max(0, len(steps)-shownSteps); i < len(steps); i++ {
 		note := ""
 		switch {
-		case a.Limit > 0 && i == a.provingStep():
+		case a.limitFromStep() && i == a.Rehearsal.best():
 			note = "<- the limit is a tenth lower"
 		case a.Rehearsal.End == EndUnnoticed && !steps[i].Intact:
-			note = "full"
+			note = "full at " + steps[i].Delivered.String()
 		case i == len(steps)-1 && !steps[i].Intact:
 			note = "! stopped at " + format.Rough(steps[i].Length.Duration())
 		case !steps[i].Intact:
@@ -248,13 +248,9 @@ func (a *Answer) stepLines() []string {
 	return lines
 }
 
-// provingStep returns the index of the step of the rehearsal from which the limit comes.
-func (a *Answer) provingStep() int {
-	if a.Rehearsal.End == EndUnnoticed && !a.Network.Insecure {
-		return len(a.Rehearsal.Steps) - 1
-	}
-
-	return a.Rehearsal.best()
+// limitFromStep reports whether the limit comes from the best step of the rehearsal, and not from what a full way carried.
+func (a *Answer) limitFromStep() bool {
+	return a.Limit > 0 && (a.Rehearsal.End != EndUnnoticed || a.Network.Insecure)
 }
 
 // StepHeading is the heading of the table whose rows Step.Row returns.
