@@ -56,6 +56,9 @@ type Input struct {
 	// Management has the paths to the management addresses of nodes that are silent on all links, by node.
 	Management map[uint32]tcpprobe.Path
 
+	// Ceph is what the cluster's own Ceph says about its pools. It is nil if that was not asked.
+	Ceph *proxmox.CephData
+
 	// These follow from Proxmox and the last Report, and are a moment old.
 	Reserves            []Reserve
 	FailingReplications []FailingReplication

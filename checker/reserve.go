@@ -13,14 +13,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
-// Reserve says whether HA can restart its guests on the other nodes if a node or a site fails. It sums up the answer of
-// package placement.
+// Reserve says whether HA can restart its guests on the other nodes if a node or a site fails, and whether the guests
+// there keep their storages. It sums up the answer of package placement.
 type Reserve struct {
 	// Kind and Name are those of the NextFailure.
 	Kind whatif.Element `json:"kind"`
 	Name string         `json:"name"`
 
-	// Holds is No if a guest is stranded, and Yes if all restart and everything was examined.
+	// Holds is No if a guest is stranded or hangs, and Yes if all restart and everything was examined.
 	Holds  Tri `json:"holds"`
 	Guests int `json:"guests"`
 
@@ -43,8 +43,15 @@ type Reserve struct {
 	FromReplica   int       `json:"from_replica,omitempty"`
 	OldestReplica time.Time `json:"oldest_replica,omitzero"`
 
-	// Unexamined has the facts that are unknown.
+	// Outage names a shared storage that fails too, or may. Hanging counts the guests of the other nodes that lose a storage,
+	// and MayHang those that may.
+	Outage  placement.Obstacle `json:"outage,omitzero"`
+	Hanging int                `json:"hanging,omitempty"`
+	MayHang int                `json:"may_hang,omitempty"`
+
+	// Unexamined has the facts that are unknown, and Unplaced the storages of which it is unknown whether they fail too.
 	Unexamined []placement.Reason `json:"unexamined,omitempty"`
+	Unplaced   []string           `json:"unplaced,omitempty"`
 }
 
 // ReplicaClause returns "2 start from replicas that are up to 3 days old", or "" for no guest.
@@ -62,25 +69,26 @@ func ReplicaClause(guests int, oldest time.Duration) string {
 }
 
 // NeedsReserve reports whether a failure is that of a node or a site, after which HA has guests to restart and may do so.
-func NeedsReserve(f *NextFailure) bool {
-	ofHosts := f.Kind == whatif.ElementNode || f.Kind == whatif.ElementSite
+func NeedsReserve(f *NextFailure) bool { return LeavesQuorum(f) && f.Now.Managed > 0 }
 
-	return ofHosts && f.Now.Managed > 0 && len(f.Now.Keeps) > 0
+// LeavesQuorum reports whether a failure is that of a node or a site, after which some nodes keep quorum.
+func LeavesQuorum(f *NextFailure) bool {
+	return (f.Kind == whatif.ElementNode || f.Kind == whatif.ElementSite) && len(f.Now.Keeps) > 0
 }
 
-// Reserves returns the reserves for those of some failures that need one, the weakest first. It takes long with many guests.
+// Reserves returns the reserves for those of some failures that need one, or may cost a storage. The weakest comes first.
+// It takes long with many guests.
 func Reserves(next []NextFailure, c *proxmox.Placement) (all []Reserve) {
-	if c.Disarm != "" {
-		return nil
-	}
-
 	for i := range next {
-		if f := &next[i]; NeedsReserve(f) {
-			var lost []string
-			for _, n := range slices.Concat(f.Nodes, f.Now.Loses) {
-				lost = append(lost, n.Name)
-			}
-			all = append(all, summarize(f, c.Reserve(lost)))
+		f := &next[i]
+		if !LeavesQuorum(f) {
+			continue
+		}
+
+		if loss := lossOf(f); NeedsReserve(f) && c.Disarm == "" {
+			all = append(all, summarize(f, c.ReserveAfter(loss)))
+		} else if outages := c.Outages(loss); slices.ContainsFunc(outages, func(o placement.Outage) bool { return len(o.Staying) > 0 }) {
+			all = append(all, summarize(f, placement.Reserve{Outages: outages}))
 		}
 	}
 
@@ -90,7 +98,7 @@ func Reserves(next []NextFailure, c *proxmox.Placement) (all []Reserve) {
 }
 
 func (r *Reserve) weakness() []int64 {
-	return []int64{int64(r.Stranded), int64(r.Doubtful), int64(len(r.Unexamined)), r.Needed - r.Available}
+	return []int64{int64(r.Stranded + r.Hanging), int64(r.Doubtful + r.MayHang), int64(len(r.Unexamined)), r.Needed - r.Available}
 }
 
 func summarize(f *NextFailure, answer placement.Reserve) Reserve {
@@ -98,6 +106,7 @@ func summarize(f *NextFailure, answer placement.Reserve) Reserve {
 	for _, g := range answer.Guests {
 		r.count(g)
 	}
+	r.countOutages(answer.Outages)
 	slices.Sort(r.Unexamined)
 
 	unsized := slices.Contains(r.Unexamined, placement.NoMemory) || slices.Contains(r.Unexamined, placement.Unread)
@@ -106,20 +115,24 @@ func summarize(f *NextFailure, answer placement.Reserve) Reserve {
 	}
 
 	switch {
-	case r.Stranded > 0:
+	case r.Stranded+r.Hanging > 0:
 		r.Holds = No
-	case r.Doubtful == 0 && len(r.Unexamined) == 0:
+	case r.Doubtful+r.MayHang == 0 && len(r.Unexamined) == 0:
 		r.Holds = Yes
 	}
 
 	return r
 }
 
+func (r *Reserve) addUnexamined(fact placement.Reason) {
+	if !slices.Contains(r.Unexamined, fact) {
+		r.Unexamined = append(r.Unexamined, fact)
+	}
+}
+
 func (r *Reserve) count(g placement.Recovery) {
 	for _, gap := range g.Gaps {
-		if !slices.Contains(r.Unexamined, gap.Fact) {
-			r.Unexamined = append(r.Unexamined, gap.Fact)
-		}
+		r.addUnexamined(gap.Fact)
 	}
 
 	switch {
@@ -155,8 +168,25 @@ func (r *Reserve) Memory(guests string) string {
 	return text
 }
 
-// Hindrance returns a clause about the guests that may not restart, or "".
+// Hindered reports whether a guest may not restart, or may hang.
+func (r *Reserve) Hindered() bool { return r.Guest != "" || r.Hanging+r.MayHang > 0 }
+
+// Hindrance returns a clause about the guests that may not restart or may hang, or "".
 func (r *Reserve) Hindrance() string {
+	switch stranded, hanging := r.strandedClause(), r.hangingClause(); {
+	case hanging == "":
+		return stranded
+	case stranded == "":
+		return fmt.Sprintf("%s: %s", hanging, r.Outage)
+	case r.Obstacle == r.Outage:
+		return hanging + ", and " + stranded
+	default:
+		return fmt.Sprintf("%s: %s; and %s", hanging, r.Outage, stranded)
+	}
+}
+
+// strandedClause returns a clause about the guests that may not restart, or "".
+func (r *Reserve) strandedClause() string {
 	count, fate := r.Stranded, format.Plural(r.Stranded, "fits", "fit")+" nowhere else"
 	if count == 0 {
 		count, fate = r.Doubtful, "may not restart"
@@ -180,7 +210,11 @@ func (r *Reserve) Gaps() string {
 
 	var facts []string
 	for _, reason := range r.Unexamined {
-		facts = append(facts, reason.Fact())
+		if reason == placement.Unplaced && len(r.Unplaced) > 0 {
+			facts = append(facts, WhereStoragesAre(r.Unplaced)+" (see the setting 'sites')")
+		} else {
+			facts = append(facts, reason.Fact())
+		}
 	}
 
 	return "not checked: " + format.List(facts)

@@ -52,7 +52,7 @@ type ClusterStatus struct {
 
 	Present *whatif.Present `json:"present,omitempty"` // how the cluster differs from a healthy one; absent: unknown
 	Ports   []whatif.Port   `json:"ports,omitempty"`   // of this node, that several links use
-	Ceph    *whatif.Ceph    `json:"ceph,omitempty"`    // the monitors in ceph.conf; absent: there are none
+	Ceph    *whatif.Ceph    `json:"ceph,omitempty"`    // its monitors and pools; absent: ceph.conf names no monitor
 	Cabling *Cabling        `json:"cabling,omitempty"` // absent: this node's ports are unknown
 
 	// Machines has the cabling of this node and of those whose agents tell it.

@@ -82,11 +82,14 @@ probe:
 
 # Nodes that share a site and can fail together: names or nodeids.
 # By default, sites come from the locations in Proxmox VE, or are detected from round-trip times (docs/findings.md#sites).
+# storages are shared ones whose own machines stand there. Such a site needs no nodes (docs/standing.md#storages-and-their-servers).
 #sites:
 #  - name: north
 #    nodes: [n1, n2]
 #  - name: south
 #    nodes: [s1, s2]
+#  - name: basement
+#    storages: [nas]
 
 # Nodes that are often off on purpose: names or nodeids. Their missing votes send no message.
 #usually_off: []

@@ -97,3 +97,25 @@ func CephHosts(list string) (hosts []string) {
 
 	return hosts
 }
+
+// CephData says which hosts the pools of the cluster's own Ceph need.
+type CephData struct {
+	// Unknown says in a clause why that is not known. The other fields are then empty.
+	Unknown string `json:"unknown,omitempty"`
+
+	// Hosts has the names of the hosts with OSDs.
+	Hosts []string   `json:"hosts,omitempty"`
+	Pools []CephPool `json:"pools,omitempty"`
+}
+
+// CephPool is a pool. It blocks as soon as one of its placement groups has fewer than min_size copies.
+type CephPool struct {
+	Name string `json:"name"`
+
+	// Fatal has the sets of hosts without which a placement group that has all its copies falls below min_size. The numbers
+	// are indexes of CephData.Hosts.
+	Fatal [][]int `json:"fatal,omitempty"`
+
+	// Degraded is the same for the placement groups that lack copies now. An empty set means that one blocks already.
+	Degraded [][]int `json:"degraded,omitempty"`
+}

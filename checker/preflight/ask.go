@@ -95,7 +95,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 	awaited := s.awaited(action, a.Guests)
 
 	switch {
-	case cost.MayFail == checker.No, cost.Ceph == whatif.CephLost, cost.Doubt == whatif.DoubtFailing, cost.Doubt == whatif.DoubtRing:
+	case cost.MayFail == checker.No, cost.Ceph.Stops(), cost.Doubt == whatif.DoubtFailing, cost.Doubt == whatif.DoubtRing:
 		a.Verdict = No
 	case s.Ceph != nil && s.Ceph.OK == checker.No:
 		a.Verdict = No
@@ -105,6 +105,8 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 		a.Reason = "A token loss is expected soon: " + s.report.Standing.Reason.String() + "."
 	case s.forbidden(action) != "":
 		a.Verdict, a.Reason = No, s.forbidden(action)
+	case s.hangsGuests(action) != "":
+		a.Verdict, a.Reason = No, s.hangsGuests(action)
 	case !cost.Harmless():
 		a.Verdict = Unknown
 	case awaited != "":

@@ -86,6 +86,7 @@ func TestAsk(t *testing.T) {
 	failing := func(r *report) { r.Standing.Present.Failing = path }
 	absent := func(r *report) { r.Standing.Present.Absent = []uint32{4} }
 	near := func(r *report) { r.Standing.Present.DeviceNear = "a" }
+	deviceGuest := func(r *report) { r.HA.Placement.DeviceGuest, r.Standing.Present.DeviceNode = "vm:100", 1 }
 	noDevice := func(r *report) { r.Standing.Present.NoDevice = []uint32{1, 2, 3, 4} }
 	both := func(first, second func(*report)) func(*report) { return func(r *report) { first(r); second(r) } }
 
@@ -129,10 +130,11 @@ func TestAsk(t *testing.T) {
 			stop("a1", "a2"), Conditional, "b2 is in maintenance, and may reboot. If so, no node keeps quorum",
 		},
 		{
-			"the device is a guest", func(r *report) { r.HA.Placement.DeviceGuest = "vm:100" },
-			Question{Site: "a"}, Conditional, "The server of the QDevice is vm:100 on a1. Move it first: if it stops too, no node keeps quorum",
+			"the device is a guest", deviceGuest,
+			Question{Site: "a"}, No, "the QDevice fails with a1",
 		},
-		{"a guest of another node", func(r *report) { r.HA.Placement.DeviceGuest = "vm:100" }, stop("a2"), Yes, "All members reach"},
+		{"its host alone", deviceGuest, stop("a1"), Conditional, "The server of the QDevice is vm:100 on a1. Move it first."},
+		{"a guest of another node", deviceGuest, stop("a2"), Yes, "All members reach"},
 		{"a link on the port of the other", onePort, Question{Link: "1"}, No, "link 0 and link 1 share a port"},
 		{"the same at another node", onePort, Question{Link: "1", At: "b2"}, No, "b2 loses quorum"},
 		{"the port of the device", devicePort, Question{Link: "0"}, Yes, "link 0 and the path to the QDevice share"},

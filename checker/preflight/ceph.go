@@ -17,7 +17,7 @@ type Ceph struct {
 	NeedsNoout bool
 }
 
-// try is whatif.Try. A yes of Ceph itself replaces the prediction from ceph.conf, which may be out of date.
+// try is whatif.Try. A yes of Ceph itself replaces the agent's prediction, which may be out of date.
 func (s *State) try(action whatif.Action) (whatif.Cost, []whatif.NextFailure, error) {
 	cost, meanwhile, err := whatif.Try(s.cluster, s.stakes, action)
 	if !cost.Ceph.AtStake() || s.Ceph == nil || s.Ceph.OK != checker.Yes {

@@ -23,8 +23,7 @@ func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) 
 		return nil, err
 	}
 
-	device, err := s.checkDeviceGuest(action)
-	all := []Check{nodes, s.checkLinks(), cmp.Or(device, s.checkDevice(action))}
+	all := []Check{nodes, s.checkLinks(), cmp.Or(s.checkDeviceHost(action), s.checkDevice(action))}
 
 	if s.report == nil {
 		text := "No agent answers. Packet loss, waits for the token, ports, watchdogs and guests were not seen."
@@ -33,10 +32,11 @@ func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) 
 		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
 		all = append(all, s.checkHA(action), s.checkMaintenance(action))
 		all = append(all, s.checkGuests(action, guests)...)
+		all = append(all, s.checkStorages(action)...)
 	}
 	all = append(all, s.checkCeph(action))
 
-	return slices.DeleteFunc(all, func(c Check) bool { return c.Text == "" }), err
+	return slices.DeleteFunc(all, func(c Check) bool { return c.Text == "" }), nil
 }
 
 // leaving returns the other members that may be about to stop, and a clause for each sign of that. An agent stops before
@@ -122,6 +122,8 @@ func (s *State) checkLinks() Check {
 		return Check{"links", Condition, "Faulty: " + format.Few(troubles) + "."}
 	case len(s.cluster.Present.Unobserved) > 0:
 		return Check{"links", Condition, "No link is known to be down, but some paths between other nodes are not measured."}
+	case s.report != nil && slices.ContainsFunc(s.report.Paths, func(p checker.Path) bool { return p.State == checker.PathDegraded }):
+		return Check{"links", Note, "No link is down, but one is faulty: see 'quorumwatch status'."}
 	}
 
 	return Check{"links", Fine, "All links are up between all members."}
@@ -174,23 +176,19 @@ func (s *State) checkDevice(action whatif.Action) Check {
 	return Check{"device", Fine, "All members reach the QDevice."}
 }
 
-// checkDeviceGuest says what an action costs if the server of the quorum device is a guest of a node that stops.
-func (s *State) checkDeviceGuest(action whatif.Action) (Check, error) {
-	c := s.placement()
-	if c == nil || c.DeviceGuest == "" || s.cluster.Quorum.Device == nil {
-		return Check{}, nil
+// checkDeviceHost says if the server of the quorum device is a node that stops, or a guest of one.
+func (s *State) checkDeviceHost(action whatif.Action) Check {
+	stopping := s.stoppingMembers(action)
+
+	switch c, host := s.placement(), s.cluster.Present.DeviceNode; {
+	case s.cluster.Quorum.Device == nil:
+	case c != nil && c.DeviceGuest != "" && slices.Contains(stopping, c.DeviceHost()):
+		return Check{"device", Condition, fmt.Sprintf("The server of the QDevice is %s on %s. Move it first.", c.DeviceGuest, c.DeviceHost())}
+	case slices.Contains(action.Stop, host):
+		return Check{"device", Condition, "The server of the QDevice runs on " + s.cluster.Name(host) + "."}
 	}
 
-	id, node := c.Find(c.DeviceGuest)
-	if !slices.Contains(s.stoppingMembers(action), node) {
-		return Check{}, nil
-	}
-
-	action.Device = true
-	cost, _, err := whatif.Try(s.cluster, s.stakes, action)
-	text := fmt.Sprintf("The server of the QDevice is %s on %s. Move it first: if it stops too, %s.", id, node, cost.Text)
-
-	return Check{"device", Condition, text}, err
+	return Check{}
 }
 
 func (s *State) checkMargin() Check {

@@ -119,7 +119,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 	}
 
 	if free := all.where(func(p placement.Prospect) bool { return p.ByHand != nil && p.ByHand.To != "" }); len(free) > 0 {
-		sentences = append(sentences, fmt.Sprintf("Migrate %v yourself.", free))
+		sentences = append(sentences, fmt.Sprintf("HA does not manage %v.", free))
 	}
 
 	troubles := troublesOf(all)

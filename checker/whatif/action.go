@@ -30,7 +30,7 @@ type Unplugged struct {
 // Try returns the cost of an action from c.Present, and the cost of each failure that could follow while it lasts.
 // There are no such failures unless all remaining members certainly keep quorum. The arguments are as for Stand.
 func Try(c Cluster, stakes map[uint32]Stake, a Action) (Cost, []NextFailure, error) {
-	now, err := c.standingLayout()
+	now, err := c.standingLayout(stakes)
 	if err != nil {
 		return Cost{}, nil, err
 	}
@@ -97,7 +97,7 @@ func (l *layout) presentDuring(a Action) *Present {
 	p.NoDevice = l.ids(during.noDevice)
 
 	switch {
-	case l.whole.device && !during.device:
+	case l.whole.device && !l.deviceRuns(&during):
 		p.NoDevice = members
 	case during.nearDevice:
 		p.DeviceUnknown = members

@@ -11,7 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Ceph is the monitors of a cluster's own Ceph. They have a quorum of their own: more than half of all of them.
+// Ceph is a cluster's own Ceph. Its monitors have a quorum of their own: more than half of all of them.
 type Ceph struct {
 	Monitors []Monitor `json:"monitors"`
 
@@ -23,6 +23,8 @@ type Ceph struct {
 	Link *int `json:"link,omitempty"`
 
 	TieBreaker string `json:"tie_breaker,omitempty"` // the monitor that decides in stretch mode; "": none, or unknown
+
+	Data *proxmox.CephData `json:"data,omitempty"` // its hosts have the names of the nodes; nil: Ceph was not asked
 }
 
 // Monitor is one of Ceph's monitors.
@@ -41,17 +43,21 @@ type CephQuorum string
 const (
 	CephKept      CephQuorum = "kept"      // each of these nodes reaches a majority of the monitors
 	CephUndecided CephQuorum = "undecided" // another majority is possible, or one needs a monitor that may fail too
+	CephBlocked   CephQuorum = "blocked"   // they may reach a majority, but fewer than min_size copies of some data
 	CephLost      CephQuorum = "lost"      // some of these nodes reach no majority
 )
 
-// AtStake reports whether Ceph's quorum is lost, or may be.
+// AtStake reports whether Ceph stops, or may stop.
 func (q CephQuorum) AtStake() bool { return q.harm() > 0 }
+
+// Stops reports whether Ceph certainly stops, as a whole or for a pool.
+func (q CephQuorum) Stops() bool { return q == CephLost || q == CephBlocked }
 
 func (q CephQuorum) harm() int {
 	switch q {
 	case "", CephKept:
 		return 0
-	case CephLost:
+	case CephBlocked, CephLost:
 		return 2
 	}
 	return 1 // It is undecided, or the word comes from a later version.
@@ -153,13 +159,14 @@ func (c *Ceph) hasOutside() bool {
 	return c.examined() && slices.ContainsFunc(c.Monitors, func(m Monitor) bool { return m.Node == "" })
 }
 
-// healthy returns this Ceph, which may be nil, with all its monitors running.
+// healthy returns this Ceph, which may be nil, with all its monitors and copies.
 func (c *Ceph) healthy() *Ceph {
 	if c == nil {
 		return nil
 	}
 
 	healthy := *c
+	healthy.Data = c.healthyData()
 	healthy.Monitors = slices.Clone(c.Monitors)
 	for i := range healthy.Monitors {
 		healthy.Monitors[i].Down = false

@@ -7,10 +7,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 )
 
-// LimitCeph is the Limit of the weak points that concern Ceph's monitors.
+// LimitCeph is the Limit of the weak points that concern Ceph.
 const LimitCeph = "Ceph"
 
-// cephAdvice is what helps against them.
+// cephAdvice is what helps against those of its monitors.
 const cephAdvice = "for Ceph, use at least three monitors, fewer than half of them at any one site, " +
 	"and a network that survives the loss of a switch or line"
 
@@ -56,12 +56,15 @@ func (l *layout) cephAfter(w *connectivity, nodes uint64) cephResult {
 		})
 	}
 
+	blocked := l.blockedPools(w, nodes)
 	count := fmt.Sprintf("(%d of %d monitors, %d needed)", most, all, needed)
 	switch {
 	case loses == nodes && !rivals:
 		return cephResult{CephLost, "; but Ceph loses its quorum " + count}
 	case loses != 0:
 		return cephResult{CephLost, "; but " + l.subject(loses, "loses", "lose") + " Ceph " + count}
+	case len(blocked) > 0:
+		return cephResult{CephBlocked, "; but " + poolsWithVerb(blocked, "falls below min_size and blocks", "fall below min_size and block")}
 	case rivals && l.Ceph.TieBreaker != "":
 		return cephResult{CephUndecided, "; but Ceph continues on one side only, and its tie breaker decides on which"}
 	case rivals:
@@ -109,7 +112,7 @@ func (l *layout) monitorSeats(w *connectivity) (running []seat, all int) {
 			runs = runs && w.down>>s.node&1 == 0
 		case m.WithDevice && l.whole.device:
 			s.place = l.server
-			runs = runs && w.device
+			runs = runs && l.deviceRuns(w)
 		}
 
 		all++
@@ -167,7 +170,7 @@ func keepersOf(parts []part) (nodes uint64) {
 	return nodes
 }
 
-// cephWeakPoints returns the failures that leave Corosync its quorum, and may cost Ceph's.
+// cephWeakPoints returns the failures that leave Corosync its quorum, and may stop Ceph.
 func cephWeakPoints(failures []Failure) (out []WeakPoint) {
 	for _, same := range Alike(failures) {
 		// A node that is cut off costs the others as much as one that fails.

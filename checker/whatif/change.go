@@ -89,6 +89,9 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 	}
 	if err == nil {
 		changed.Present = c.presentAfter(&changed)
+		if ch.DeviceApart && changed.Present != nil {
+			changed.Present.DeviceNode = 0
+		}
 	}
 	return changed, err
 }

@@ -140,6 +140,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 	}
 	if armed != nil {
 		armed = c.named(armed)
+		l.deviceHostUnarmed = !slices.Contains(armed, l.deviceHostName())
 	}
 	s.cluster, s.Layout, s.Notes = c, l.describe(), l.notes()
 	s.Failures = l.failures()
@@ -166,7 +167,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 
 		ceph := l.cephAfter(&w, keepersOf(parts))
 		f.Ceph = ceph.quorum
-		f.Text += ceph.words
+		f.Text += l.deviceLossWords(&w, parts) + ceph.words
 	}
 	s.Failures = append(s.Failures, l.starts()...)
 	if !pairs {

@@ -58,7 +58,7 @@ func (j *judge) addHealthy(s *Setting) error {
 // needsRepair reports whether a setting has faults for which a repair is the answer, not another layout. Nodes of
 // Cluster.Down are not among them: they may be gone for good.
 func (s *Setting) needsRepair() bool {
-	faults := len(s.cluster.Ceph.down())
+	faults := len(s.cluster.Ceph.down()) + len(s.cluster.Ceph.degraded())
 	if p := s.cluster.Present; p != nil {
 		faults += len(p.Absent) + len(p.Down) + len(p.Failing) + len(p.NoDevice)
 	}
@@ -69,11 +69,11 @@ func (s *Setting) needsRepair() bool {
 // proposeRepaired proposes changes of the layout for the cluster as it will be after the repair of its present faults.
 func (j *judge) proposeRepaired(r *Report, now *Setting) error {
 	repaired := *j
-	repaired.Cluster.Present = nil
+	repaired.Cluster.Present = j.Cluster.repairedPresent()
 	repaired.Cluster.Ceph = j.Cluster.Ceph.healthy()
 
 	cluster := *now.cluster
-	cluster.Present = nil
+	cluster.Present = now.cluster.repairedPresent()
 	cluster.Ceph = repaired.Cluster.Ceph
 
 	s := Setting{Timers: now.Timers}
@@ -98,7 +98,7 @@ func (r *Report) qualify() {
 	}
 
 	if slices.ContainsFunc(last.Weak, func(w WeakPoint) bool { return w.Limit == LimitCeph }) && !last.needsRepair() {
-		r.Next = append(r.Next, cephAdvice)
+		r.Next = append(r.Next, cephAdviceFor(last.Failures)...)
 	}
 
 	undecided := slices.ContainsFunc(last.Failures, func(f Failure) bool { return f.Doubt != "" && f.Impact <= Freeze })
@@ -112,6 +112,10 @@ func (r *Report) qualify() {
 		r.Answer = Unknown
 		r.Text = "not enough data: no weak point was found for Corosync, but " + last.cluster.Ceph.String()
 		r.Next = append(r.Next, "name the nodes with monitors with --ceph NODE,NODE,NODE, or leave Ceph out with --ceph none")
+	case last.cluster.Ceph != nil && last.cluster.Ceph.Data != nil && !last.cluster.Ceph.DataExamined():
+		r.Answer = Unknown
+		r.Text = "not enough data: no weak point was found, but " + last.cluster.Ceph.Unexamined()
+		r.Next = append(r.Next, "see whether 'ceph pg stat' answers, or leave Ceph out with --ceph none")
 	case last.cluster.sitesUnknown():
 		r.Text += ", if all nodes are at one site: " + SitesUnknown
 		r.Next = append(r.Next, "name the sites with --site a=NODE,NODE, or with `sites` in quorumwatch.yaml")

@@ -51,6 +51,11 @@ type layout struct {
 	whole  connectivity
 	known  map[string][]part
 
+	deviceHost        uint64 // the node of Present.DeviceNode
+	deviceHostUnarmed bool   // it is known not to reset when it loses quorum
+
+	pools []pool // of Ceph
+
 	history votequorum.History // before the next failure
 	faults  faults             // of the present state
 
@@ -95,6 +100,7 @@ func layoutOf(c *Cluster, places []string) (*layout, error) {
 	l.quorum, _, err = c.Quorum.Effective()
 	l.start(c.Present)
 	l.depart()
+	l.pools = l.placePools()
 
 	return l, err
 }
@@ -105,7 +111,7 @@ func (l *layout) links() uint16 { return 1<<len(l.Links) - 1 }
 func (l *layout) describe() *Layout {
 	q := l.quorum
 	here, h := l.ids(l.running(&l.whole)), l.history
-	device := l.whole.device && l.running(&l.whole)&l.whole.noDevice == 0
+	device := l.deviceRuns(&l.whole) && l.running(&l.whole)&l.whole.noDevice == 0
 	all := q.Outcome(h, here, device)
 	if l.whole.down != 0 {
 		h = q.After(h, here, all)
@@ -158,11 +164,17 @@ func (l *layout) notes() []string {
 		add("corosync.conf names no quorum provider: every partition continues, and no node ever stops")
 	}
 	out = append(out, l.departureNotes()...)
+	if l.Ceph.examined() && !l.Ceph.DataExamined() {
+		add("%s", l.Ceph.Unexamined())
+	}
 	d := l.quorum.Device
 	if d == nil {
 		return out
 	}
-	if l.DeviceSite != "" {
+	switch {
+	case l.deviceHost != 0:
+		add("the QDevice runs on %s, and is lost together with it", l.deviceHostName())
+	case l.DeviceSite != "":
 		add("the QDevice is at site %s, and is lost together with it", l.DeviceSite)
 	}
 	if d.Algorithm == votequorum.LMS {

@@ -239,6 +239,8 @@ func (r *Report) concludeMove() {
 
 	switch {
 	case len(r.Way.Remedies) > 0, r.Last().needsRepair():
+	case r.Way.OnlyCeph && r.Last().cluster.Ceph.DataExamined():
+		r.Next = append(r.Next, "only Ceph stands in the way: see where its monitors and the copies of its pools are")
 	case r.Way.OnlyCeph:
 		r.Next = append(r.Next, "only Ceph's monitors stand in the way: add some, or put them on other nodes, and try that with --ceph")
 	default:

@@ -166,6 +166,13 @@ func (l *layout) partitions(w *connectivity) []part {
 		l.known[string(key)] = l.vote(parts, w.rivals)
 	}
 
+	if w.device && l.fencesDevice(l.known[string(key)]) {
+		without := *w
+		without.device = false
+
+		return l.partitions(&without)
+	}
+
 	return l.known[string(key)]
 }
 
@@ -199,8 +206,9 @@ func (l *layout) components(w *connectivity) (parts []part) {
 func (l *layout) reachesServer(w *connectivity, node int) bool {
 	site := l.site[node]
 	routed := site == l.server || w.routes[site][l.server]&otherTraffic != 0
+	plugged := 1<<node == l.deviceHost || w.cut&(1<<node|l.deviceHost) == 0
 
-	return w.device && routed && (w.cut|w.noDevice)>>node&1 == 0
+	return l.deviceRuns(w) && routed && plugged && w.noDevice>>node&1 == 0
 }
 
 // vote returns the partitions with votequorum's results.
@@ -267,5 +275,5 @@ func (l *layout) spare(p part) int {
 		return 0
 	}
 
-	return l.quorum.Spare(l.after(p), l.ids(p.nodes), p.Device).Nodes
+	return min(l.quorum.Spare(l.after(p), l.ids(p.nodes), p.Device).Nodes, l.spareWithoutHost(p))
 }

@@ -37,6 +37,9 @@ type Present struct {
 	// DeviceNear is a site that is so close to the device's server that the server may fail with it. It is no fault.
 	DeviceNear string `json:"device_near,omitempty"`
 
+	// DeviceNode is the node that is the device's server, or runs it as a guest; 0: none is known to. It is no fault either.
+	DeviceNode uint32 `json:"device_node,omitempty"`
+
 	// Slow has a clause for each fault that goes on, and lets packets pass. By itself it makes no failure cost more.
 	Slow []string `json:"slow,omitempty"`
 }
@@ -53,7 +56,7 @@ func (p *Present) Equal(q *Present) bool {
 	samePairs := func(a, b Pairs) bool { return a.Link == b.Link && a.Node == b.Node && slices.Equal(a.Peers, b.Peers) }
 
 	return p.Expected == q.Expected && p.Needed == q.Needed && p.DeviceNear == q.DeviceNear &&
-		slices.Equal(p.Slow, q.Slow) &&
+		p.DeviceNode == q.DeviceNode && slices.Equal(p.Slow, q.Slow) &&
 		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) && slices.Equal(p.Answering, q.Answering) &&
 		slices.EqualFunc(p.Down, q.Down, samePairs) &&
 		slices.EqualFunc(p.Failing, q.Failing, samePairs) &&
@@ -84,12 +87,13 @@ func (l *layout) start(p *Present) {
 
 	l.whole.down |= l.bits(p.Absent)
 	l.whole.noDevice = l.bits(p.NoDevice)
+	l.placeDevice(p)
 	l.history = votequorum.History{Quorum: p.Needed, Expected: p.Expected, Members: l.ids(l.running(&l.whole))}
 
 	l.faults.apart = l.bits(p.Apart) & l.whole.down
 	l.faults.answering = l.bits(p.Answering) & l.whole.down
 	l.faults.deviceUnknown = l.bits(p.DeviceUnknown) &^ l.whole.noDevice
-	if site := slices.Index(l.places, p.DeviceNear); site >= 0 && p.DeviceNear != "" && l.DeviceSite == "" {
+	if site := slices.Index(l.places, p.DeviceNear); site >= 0 && p.DeviceNear != "" && !l.deviceInside() {
 		l.faults.deviceNear = l.nodes[site]
 	}
 	l.mark(&l.faults.down, p.Down)

@@ -171,6 +171,9 @@ func (c *Cluster) presentAfter(changed *Cluster) *Present {
 		if a.Host == b.Host {
 			p.DeviceNear = old.DeviceNear
 		}
+		if a.Host == b.Host && !gone(old.DeviceNode) {
+			p.DeviceNode = old.DeviceNode
+		}
 	}
 
 	return p

@@ -48,6 +48,10 @@ func (l *layout) faultWords() (faults []string) {
 		}
 	}
 
+	if degraded := l.Ceph.degraded(); len(degraded) > 0 && l.whole.down == 0 {
+		faults = append(faults, poolsWithVerb(degraded, "lacks", "lack")+" copies")
+	}
+
 	if configured := l.quorum.Expected(); l.history.Expected != 0 && l.history.Expected != configured {
 		faults = append(faults, fmt.Sprintf("Corosync expects %s instead of %d", format.Count(l.history.Expected, "vote"), configured))
 	}

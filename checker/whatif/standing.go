@@ -28,6 +28,7 @@ type Prospect struct {
 	Danger  string   // the cause of DoubtRing or DoubtFailing in Unchanged, in a clause
 
 	Unexamined string // what the costs leave out although the cluster has it, in a clause
+	DeviceHost string // the name of the node with which the quorum device fails; "": none is known
 }
 
 // NextFailure is one thing that can fail next, and what that would cost.
@@ -81,7 +82,7 @@ type Cost struct {
 	Text       string `json:"text"`        // all of this in a sentence or two
 }
 
-// Harmless reports whether all other members certainly keep quorum, and Ceph, if they have it.
+// Harmless reports whether all other members certainly keep quorum, and Ceph with its pools, if they have it.
 func (c *Cost) Harmless() bool { return c.MayFail == proxmox.Yes && !c.Ceph.AtStake() }
 
 // Doubt is a reason why the result of a failure is not certain.
@@ -100,12 +101,12 @@ const (
 // it needs only the nodes, links and quorum of the model, and optionally Present, Ports, Switches, Ceph and DeviceSite. Nodes may
 // lack a site. With more than MaxSites sites, no failure of a site or a line is examined.
 func Stand(c Cluster, stakes map[uint32]Stake) (Prospect, error) {
-	now, err := c.standingLayout()
+	now, err := c.standingLayout(stakes)
 	if err != nil {
 		return Prospect{}, err
 	}
 
-	healthy, err := newLayout(c.healthy())
+	healthy, err := c.healthy().standingLayout(stakes)
 	if err != nil {
 		return Prospect{}, err
 	}
@@ -120,10 +121,8 @@ func Stand(c Cluster, stakes map[uint32]Stake) (Prospect, error) {
 		Faults:     now.faultWords(),
 		Missing:    now.missingWords(),
 		Danger:     now.doubtWords(unchanged.doubt),
-	}
-
-	if c.Ceph != nil && !c.Ceph.examined() {
-		out.Unexamined = c.Ceph.String()
+		Unexamined: c.Ceph.Unexamined(),
+		DeviceHost: now.deviceHostName(),
 	}
 
 	for _, e := range now.elements() {
@@ -144,7 +143,7 @@ func Stand(c Cluster, stakes map[uint32]Stake) (Prospect, error) {
 		out.SpareNodes = 0
 	}
 
-	out.SpareNodes = min(out.SpareNodes, now.cephSpare())
+	out.SpareNodes = min(out.SpareNodes, now.cephSpare(), now.poolSpare())
 
 	slices.SortStableFunc(out.Next, worstFirst)
 
@@ -153,7 +152,7 @@ func Stand(c Cluster, stakes map[uint32]Stake) (Prospect, error) {
 
 // standingLayout returns the layout of a running cluster, whose nodes may lack a site. It removes all sites from c if
 // there are too many.
-func (c *Cluster) standingLayout() (*layout, error) {
+func (c *Cluster) standingLayout(stakes map[uint32]Stake) (*layout, error) {
 	if len(c.Nodes) > MaxNodes {
 		return nil, fmt.Errorf("the cluster has %d nodes, and at most %d are supported", len(c.Nodes), MaxNodes)
 	}
@@ -167,7 +166,12 @@ func (c *Cluster) standingLayout() (*layout, error) {
 		}
 	}
 
-	return newLayout(c)
+	l, err := newLayout(c)
+	if err == nil && c.Present != nil {
+		l.deviceHostUnarmed = stakes[c.Present.DeviceNode].Armed == proxmox.No
+	}
+
+	return l, err
 }
 
 // healthy returns the cluster with all nodes, all links and the quorum device.
@@ -175,7 +179,7 @@ func (c Cluster) healthy() *Cluster {
 	c.Down = nil
 	c.Ceph = c.Ceph.healthy()
 	if c.Present != nil {
-		c.Present = &Present{DeviceNear: c.Present.DeviceNear}
+		c.Present = &Present{DeviceNear: c.Present.DeviceNear, DeviceNode: c.Present.DeviceNode}
 	}
 
 	return &c
@@ -335,7 +339,7 @@ func (l *layout) cost(p prediction, stakes map[uint32]Stake) Cost {
 		Resets:     l.refs(p.loses & armed),
 		MayReset:   l.refs(p.mayReset(armed)),
 		SpareNodes: p.spare,
-		Text:       l.sentences(&p, armed, unknown) + p.ceph.words,
+		Text:       l.sentences(&p, armed, unknown) + p.deviceLoss + p.ceph.words,
 		Ceph:       p.ceph.quorum,
 	}
 	for i := range each(p.failed | p.loses&armed) {

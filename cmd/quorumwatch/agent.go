@@ -21,12 +21,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/config"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/corosync/ctl"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe/handshake"
 	"github.com/quorumwatch/quorumwatch/probe/udp"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
+	"github.com/quorumwatch/quorumwatch/proxmox/ceph"
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
 )
 
@@ -148,6 +150,7 @@ func agentConfig(c config.Config, log zerolog.Logger) (agent.Config, error) {
 		Login: proxmoxLogin(),
 		Page:  pageURL(c.Web, hostname, measure.OnProxmox()),
 	}
+	full.Ceph = (&ceph.Pools{Runner: ctl.Exec{}, Conf: source.CephConfig}).Read
 	full.OnProxmox = measure.OnProxmox()
 	full.NoWatchdog = full.Proxmox == nil && measure.Watchdog() == "none"
 	if c.StateDir != "" && c.Trace.Files > 0 {
@@ -181,8 +184,8 @@ func follower(c config.Proxmox) agent.Proxmox {
 func settings(c config.Config) agent.Settings {
 	s := agent.Settings{
 		NodeName: c.Corosync.Node, Sites: c.Sites, UsuallyOff: c.UsuallyOff, FailingLoss: c.FailingLoss, CutAfter: c.Alerts.CutAfter,
-		UnusualDelay: c.UnusualDelay,
-		Interval:     c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
+		UnusualDelay: c.UnusualDelay, StorageSites: c.StorageSites,
+		Interval: c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
 		Receivers: allReceivers(c.Alerts), WantsReceiver: true,
 	}
 	switch c.Probe.Auth {

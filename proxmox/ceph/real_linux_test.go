@@ -75,17 +75,35 @@ func startMonitors(t *testing.T) *monitors {
 
 	for _, name := range realMonitors {
 		m.run("", "ceph-mon", "--mkfs", "-i", name, "--monmap", monmap)
-
-		daemon := exec.Command("ceph-mon", "--conf", m.conf, "-f", "-i", name)
-		daemon.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-		if err := daemon.Start(); err != nil {
-			t.Fatal(err)
-		}
-		m.daemons[name] = daemon
-		t.Cleanup(func() { m.kill(name) })
+		m.start(name, "ceph-mon", name)
 	}
 
 	return m
+}
+
+// start starts a daemon with an id. Like one in a container, it takes the name of its host from the environment.
+func (m *monitors) start(host, program, id string) {
+	daemon := exec.Command(program, "--conf", m.conf, "-f", "-i", id)
+	daemon.Env = append(os.Environ(), "POD_NAME="+host, "NODE_NAME="+host)
+	daemon.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := daemon.Start(); err != nil {
+		m.t.Fatal(err)
+	}
+
+	m.daemons[host] = daemon
+	m.t.Cleanup(func() { m.kill(host) })
+}
+
+// needPackages skips a test that lacks some of Ceph's daemons, except in CI.
+func needPackages(t *testing.T, programs ...string) {
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
+				t.Fatal(err)
+			}
+			t.Skip("needs the package " + program)
+		}
+	}
 }
 
 func freeAddress(t *testing.T, host string) string {
@@ -204,12 +222,7 @@ mon enable_stretch_mode tie stretch datacenter
 func TestRealMonitors(t *testing.T) {
 	tier.Nightly(t)
 	tier.RealTime(t)
-	if _, err := exec.LookPath("ceph-mon"); err != nil {
-		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
-			t.Fatal(err)
-		}
-		t.Skip("needs the package ceph-mon")
-	}
+	needPackages(t, "ceph-mon")
 
 	m := startMonitors(t)
 	m.await(func() string {

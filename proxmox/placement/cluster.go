@@ -44,6 +44,9 @@ type Cluster struct {
 	// DeviceGuest is the id of the guest that has the hardware address of the QDevice's server, if one is known to.
 	DeviceGuest string `json:"device_guest,omitempty"`
 
+	// DeviceNode is the node that has the address of that server itself, if one is known to.
+	DeviceNode string `json:"device_node,omitempty"`
+
 	// Affinities, Together and Apart are the rules that the manager applies. Each guest is in at most one of the
 	// Affinities, and in at most one list of Together.
 	Affinities []Affinity `json:"affinities,omitempty"`

@@ -32,13 +32,28 @@ type Reserve struct {
 
 	// Tight says that the guests which restart have room only if HA spreads them well.
 	Tight bool
+
+	// Outages has the storages that guests may lose, also those of the remaining nodes.
+	Outages []Outage
 }
 
 // Fence returns what becomes of HA's guests if nodes are lost, and the others keep quorum.
 func (c *Cluster) Fence(lost []string) []Recovery { return c.Reserve(lost).Guests }
 
 // Reserve is Fence with the sums of memory.
-func (c *Cluster) Reserve(lost []string) (r Reserve) {
+func (c *Cluster) Reserve(lost []string) Reserve { return c.ReserveAfter(Loss{Nodes: lost}) }
+
+// ReserveAfter is Reserve for a loss that may include a site or Ceph.
+func (c *Cluster) ReserveAfter(loss Loss) Reserve {
+	r := c.restartsAfter(loss.Nodes)
+	r.Outages = c.Outages(loss)
+	r.mindOutages()
+
+	return r
+}
+
+// restartsAfter returns the Reserve if all storages go on.
+func (c *Cluster) restartsAfter(lost []string) (r Reserve) {
 	if c.Disarm != "" {
 		return r
 	}

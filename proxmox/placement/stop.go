@@ -149,6 +149,8 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 		}
 	}
 
+	c.withdrawMoves(all, nodes)
+
 	leaves := func(g *guest) bool { return g.active() && !g.gone }
 	for i, g := range guests {
 		if g == nil || !g.gone {

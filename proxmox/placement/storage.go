@@ -11,4 +11,6 @@ type SharedStorage struct {
 	// empty if storage.cfg names none: for the cluster's own Ceph, a directory that somebody else mounts, or Fibre Channel.
 	// Only root may read storage.cfg, so the Servers do not leave the agent.
 	Servers []string `json:"-"`
+
+	Whereabouts
 }

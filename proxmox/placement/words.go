@@ -33,6 +33,8 @@ var reasonWords = map[Reason]string{
 	Restarting: "HA has frozen it",
 	InError:    "HA has it in the state error",
 	Disarmed:   "HA is disarmed",
+	Unplaced:   "where a storage is",
+	CephData:   "Ceph's data",
 	NoReplica:  "no target has its replica",
 	NoMemory:   "HA may choose a node with too little memory",
 	NoSpace:    "HA may choose a node with too little space",
@@ -40,6 +42,9 @@ var reasonWords = map[Reason]string{
 
 // String returns a clause or a few words, such as "pve4 has no bridge vmbr2" or "passed-through device".
 func (o Obstacle) String() string {
+	if words := o.outageWords(); words != "" {
+		return words
+	}
 	if o.Node == "" {
 		return cmp.Or(reasonWords[o.Reason], string(o.Reason))
 	}

@@ -3,20 +3,20 @@ package facts
 import (
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// placeMonitors returns where the monitors in ceph.conf run; nil if there are none. name returns the name of a node.
-func placeMonitors(s *proxmox.Snapshot, c *topology.Cluster, name func(id uint32) string) *whatif.Ceph {
+// placeCeph returns where the monitors in ceph.conf run, and where the pools have their copies; nil if there are no monitors.
+func placeCeph(f *Facts) *whatif.Ceph {
+	s, c := &f.In.Proxmox, &f.In.Cluster
 	if len(s.CephMonitors) == 0 {
 		return nil
 	}
 
 	var hosts []whatif.Host
 	for _, n := range c.Nodes {
-		host := whatif.Host{Name: name(n.ID), Rings: map[int]string{}}
+		host := whatif.Host{Name: f.NodeName(n.ID), Rings: map[int]string{}}
 		for link, addr := range n.Addrs {
 			host.Rings[link] = addr.String()
 		}
@@ -31,5 +31,10 @@ func placeMonitors(s *proxmox.Snapshot, c *topology.Cluster, name func(id uint32
 		device = d.Host
 	}
 
-	return whatif.PlaceMonitors(s.CephMonitors, hosts, device)
+	ceph := whatif.PlaceMonitors(s.CephMonitors, hosts, device)
+	if f.In.Ceph != nil {
+		ceph.PlaceData(*f.In.Ceph, hosts)
+	}
+
+	return ceph
 }

@@ -27,15 +27,18 @@ type StandingState struct {
 	ports    []whatif.Port
 	switches []whatif.Switch
 	Ceph     *whatif.Ceph
-	cephAt   time.Time       // The time of the Snapshot that ceph was found in.
-	stakes   []whatif.Stake  // They have the order of the nodes.
-	Present  *whatif.Present // It is nil if the members or their votes are unknown.
+	cephAt   time.Time         // The time of the Snapshot that ceph was found in.
+	cephData *proxmox.CephData // What Ceph had said by then.
+	stakes   []whatif.Stake    // They have the order of the nodes.
+	Present  *whatif.Present   // It is nil if the members or their votes are unknown.
 
 	OneLinkAccepted bool
 
 	Prospect *whatif.Prospect // It is nil if there is no settled ring with quorum, or err says why.
 	Err      error
-	Status   prospectStatus // This follows from prospect and OneLinkAccepted.
+	Status   prospectStatus // This follows from prospect, OneLinkAccepted and guestsSurvive.
+
+	guestsSurvive bool
 
 	// SinglePoints follow from prospect, too.
 	SinglePoints []string
@@ -55,9 +58,9 @@ func readPresent(f *Facts, prev *StandingState, open []checker.Incident) Standin
 	m.ports, m.switches = checker.HardwareOf(f.In.Ports, f.Machines)
 	m.OneLinkAccepted = acceptsOneLink(f)
 	m.Ceph = prev.Ceph
-	m.cephAt = f.In.Proxmox.At
-	if !m.cephAt.Equal(prev.cephAt) {
-		m.Ceph = placeMonitors(&f.In.Proxmox, &f.In.Cluster, f.NodeName)
+	m.cephAt, m.cephData = f.In.Proxmox.At, f.In.Ceph
+	if !m.cephAt.Equal(prev.cephAt) || m.cephData != prev.cephData {
+		m.Ceph = placeCeph(f)
 	}
 
 	m.near = prev.near.step(f.Now, deviceTrips(f))
@@ -70,7 +73,7 @@ func readPresent(f *Facts, prev *StandingState, open []checker.Incident) Standin
 	}
 	m.stakes = stakesOf(f, m.managed.guests)
 	m.Present = presentState(f, open)
-	m.Present.DeviceNear = m.near.site
+	m.Present.DeviceNear, m.Present.DeviceNode = m.near.site, deviceHost(f)
 
 	splitting := f.Split != nil && (!f.Split.Happened || !f.Split.Transitive)
 	computed := prev.Prospect != nil || prev.Err != nil
@@ -85,6 +88,13 @@ func readPresent(f *Facts, prev *StandingState, open []checker.Incident) Standin
 		m.SinglePoints = prev.SinglePoints
 	default:
 		computeProspect(f, &m)
+	}
+
+	if m.Prospect != nil {
+		m.guestsSurvive = guestsSurvive(f, m.Prospect)
+		if m.Prospect != prev.Prospect || m.guestsSurvive != prev.guestsSurvive {
+			m.Status = statusOfProspect(m.Prospect, m.OneLinkAccepted, m.guestsSurvive)
+		}
 	}
 
 	return m
@@ -131,7 +141,6 @@ func computeProspect(f *Facts, m *StandingState) {
 	}
 
 	m.Prospect = &prospect
-	m.Status = statusOfProspect(&prospect, m.OneLinkAccepted)
 	m.SinglePoints = singlePoints(prospect.Next)
 }
 

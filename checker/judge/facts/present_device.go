@@ -1,6 +1,10 @@
 package facts
 
-import "time"
+import (
+	"cmp"
+	"net/netip"
+	"time"
+)
 
 // The server of the quorum device seems to be at a site if that site reaches it within nearRTT, every other site needs
 // farFactor times as long and at least nearRTT, and this has held for nearAfter.
@@ -68,4 +72,37 @@ func deviceTrips(f *Facts) map[string]time.Duration {
 	}
 
 	return trips
+}
+
+// deviceHost returns the node that is the quorum device's server, or runs it as a guest; 0 if none is known to.
+func deviceHost(f *Facts) uint32 {
+	device := f.In.Cluster.Quorum.Device
+	if device == nil || device.Host == "" {
+		return 0
+	}
+
+	host := device.Host
+	if c := f.In.Proxmox.Placement; c != nil {
+		host = cmp.Or(c.DeviceHost(), host)
+	}
+
+	for _, n := range f.Nodes {
+		if n.Name == host {
+			return n.ID
+		}
+		for _, addr := range n.Addrs {
+			if isAddress(addr, host) {
+				return n.ID
+			}
+		}
+	}
+
+	return 0
+}
+
+// isAddress reports whether a text is an address in its usual form.
+func isAddress(addr netip.Addr, text string) bool {
+	var buffer [64]byte
+
+	return string(addr.AppendTo(buffer[:0])) == text
 }

@@ -17,8 +17,11 @@ type prospectStatus struct {
 	Headline
 }
 
+// wholeCluster is the subject of a headline that promises quorum and running guests.
+const wholeCluster = "the cluster"
+
 // statusOfProspect judges the costs of the next failures.
-func statusOfProspect(p *whatif.Prospect, oneLinkAccepted bool) prospectStatus {
+func statusOfProspect(p *whatif.Prospect, oneLinkAccepted, guestsSurvive bool) prospectStatus {
 	status := func(state checker.Safety, code checker.ReasonCode, reason, detail string) prospectStatus {
 		return prospectStatus{state, code, Headline{Reason: format.TextOf(reason), Detail: format.TextOf(detail)}}
 	}
@@ -75,7 +78,12 @@ func statusOfProspect(p *whatif.Prospect, oneLinkAccepted bool) prospectStatus {
 		remarks = append(slices.Clip(remarks), p.Unexamined)
 	}
 
-	return status(checker.Safe, checker.ReasonNone, SurvivalText(p, oneLinkAccepted, "the cluster", ""), strings.Join(remarks, ", and "))
+	who := "quorum"
+	if guestsSurvive {
+		who = wholeCluster
+	}
+
+	return status(checker.Safe, checker.ReasonNone, SurvivalText(p, oneLinkAccepted, who, ""), strings.Join(remarks, ", and "))
 }
 
 // firstFaults joins as many faults as a headline can have, and counts the others.
@@ -106,12 +114,15 @@ func ifFails(f *checker.NextFailure) string {
 func SurvivalText(p *whatif.Prospect, oneLinkAccepted bool, who, weakPoint string) string {
 	text, limited := survivesHosts(p, who)
 
-	var network string
+	var device, network string
+	if limited && p.DeviceHost != "" {
+		device = "the QDevice runs on " + p.DeviceHost
+	}
 	if !oneLinkAccepted {
 		network = fatalParts(p)
 	}
 
-	for _, clause := range []string{network, weakPoint} {
+	for _, clause := range []string{device, network, weakPoint} {
 		switch {
 		case clause == "":
 		case limited:
@@ -149,43 +160,61 @@ func fatalParts(p *whatif.Prospect) string {
 func survivesHosts(p *whatif.Prospect, who string) (text string, limited bool) {
 	loss := who + " survives the loss of "
 
-	var nodes, sites int
-	var neededNodes, neededSites []string // those that must not fail
+	var nodes, sites needed
+	guests := 0
 	for i := range p.Next {
-		f := &p.Next[i]
-		switch f.Kind {
+		switch f := &p.Next[i]; f.Kind {
 		case whatif.ElementNode:
-			nodes++
-			if !f.Now.Harmless() {
-				neededNodes = append(neededNodes, f.Nodes[0].Name)
-			}
+			nodes.add(f.Nodes[0].Name, &f.Now)
+			guests += f.Now.Guests
 		case whatif.ElementSite:
-			sites++
-			if !f.Now.Harmless() {
-				neededSites = append(neededSites, f.Name)
-			}
+			sites.add(f.Name, &f.Now)
 		}
 	}
 
+	// Nobody has checked that the guests of several nodes would restart.
 	anyNode := "any one node"
-	if p.SpareNodes > 1 {
+	if p.SpareNodes > 1 && (who != wholeCluster || guests == 0) {
 		anyNode = fmt.Sprintf("any %d nodes", p.SpareNodes)
 	}
 
 	switch {
-	case nodes == 1:
+	case nodes.all == 1:
 		return "this is the only member", true
-	case len(neededNodes) == nodes:
-		return "every node is a single point of failure", true
-	case len(neededNodes) > 0:
-		return loss + "one node, but not of " + strings.Join(neededNodes, " or "), true
-	case sites == 0:
+	case len(nodes.names) == nodes.all:
+		return "every node is a single point of failure" + nodes.why(), true
+	case len(nodes.names) > 0:
+		return loss + "one node, but not of " + strings.Join(nodes.names, " or ") + nodes.why(), true
+	case sites.all == 0:
 		return loss + anyNode, false
-	case len(neededSites) == sites:
-		return loss + anyNode + ", but not of a site", true
-	case len(neededSites) > 0:
-		return loss + anyNode + ", but not of " + strings.Join(neededSites, " or "), true
+	case len(sites.names) == sites.all:
+		return loss + anyNode + ", but not of a site" + sites.why(), true
+	case len(sites.names) > 0:
+		return loss + anyNode + ", but not of " + strings.Join(sites.names, " or ") + sites.why(), true
 	}
 
 	return loss + "any one site", false
+}
+
+// needed has the nodes, or the sites, that must not fail.
+type needed struct {
+	all       int
+	names     []string
+	forQuorum bool // Corosync needs one of them, and not only Ceph.
+}
+
+func (n *needed) add(name string, cost *whatif.Cost) {
+	if n.all++; !cost.Harmless() {
+		n.names = append(n.names, name)
+		n.forQuorum = n.forQuorum || cost.MayFail != checker.Yes
+	}
+}
+
+// why returns a remark to append if only Ceph needs them.
+func (n *needed) why() string {
+	if n.forQuorum {
+		return ""
+	}
+
+	return " (for Ceph)"
 }

@@ -5,7 +5,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // ReserveSubject is the Subject of the finding about a low reserve. It stays the same when another failure becomes the worst.
@@ -20,13 +23,26 @@ func Reserves(f *Facts) []checker.Reserve {
 	return f.In.Reserves
 }
 
-// GuestsSurvive reports whether HA is known to restart its guests after each failure of a node or a site that leaves quorum,
-// whichever nodes it chooses.
-func GuestsSurvive(f *Facts) bool {
-	next := f.Standing.Prospect.Next
-	for i := range next {
-		holds := func(r checker.Reserve) bool { return r.Name == next[i].Name && r.Holds == checker.Yes && !r.Tight }
-		if checker.NeedsReserve(&next[i]) && !slices.ContainsFunc(f.In.Reserves, holds) {
+// GuestsSurvive reports whether all guests are known to run again after each failure of a node or a site that leaves quorum,
+// whichever nodes HA chooses.
+func GuestsSurvive(f *Facts) bool { return f.Standing.guestsSurvive }
+
+// guestsSurvive computes GuestsSurvive for some next failures.
+func guestsSurvive(f *Facts, p *whatif.Prospect) bool {
+	guestsUnknown := (f.In.OnProxmox || f.In.FollowsProxmox) && !f.In.Proxmox.Known(proxmox.PartGuests)
+	if guestsUnknown || p.Unexamined != "" {
+		return false
+	}
+
+	for i := range p.Next {
+		next := &p.Next[i]
+		k := slices.IndexFunc(f.In.Reserves, func(r checker.Reserve) bool { return r.Name == next.Name })
+
+		switch {
+		case !checker.LeavesQuorum(next), next.Now.Ceph.AtStake(): // The headline does not say that this may fail.
+		case next.Now.Guests > next.Now.Managed: // Nothing restarts a guest outside of HA.
+			return false
+		case k < 0 && checker.NeedsReserve(next), k >= 0 && (f.In.Reserves[k].Holds != checker.Yes || f.In.Reserves[k].Tight):
 			return false
 		}
 	}
@@ -34,18 +50,26 @@ func GuestsSurvive(f *Facts) bool {
 	return true
 }
 
-// LowReserve returns the clause for a headline about guests that fit nowhere. It is empty without any, or if somebody has
-// acknowledged that.
+// LowReserve returns the clause for a headline about a storage that fails too, about guests that fit nowhere, or about a
+// storage whose place is unknown. It is empty without any. Somebody can acknowledge the first two.
 func LowReserve(f *Facts) string {
 	reserves := Reserves(f)
-	if len(reserves) == 0 || reserves[0].Holds != checker.No {
-		return ""
-	}
-	if _, accepted := f.In.Acknowledged.Reason(checker.CodeLowReserve+":"+ReserveSubject, incident.ExtentOf(checker.Info)); accepted {
-		return ""
+
+	_, accepted := f.In.Acknowledged.Reason(checker.CodeLowReserve+":"+ReserveSubject, incident.ExtentOf(checker.Info))
+	for i := range reserves {
+		switch r := &reserves[i]; {
+		case accepted, !r.Hindered():
+		case r.Outage.Reason == placement.NoCeph: // The headline does not say that this may fail.
+		case r.Outage.Reason != "":
+			return "storage " + r.Outage.Name + " needs " + r.Name
+		case r.Stranded > 0:
+			return format.Count(r.Stranded, "guest") + " of " + r.Name + format.Plural(r.Stranded, " fits", " fit") + " nowhere else"
+		}
 	}
 
-	worst := &reserves[0]
+	if i := slices.IndexFunc(reserves, func(r checker.Reserve) bool { return len(r.Unplaced) > 0 }); i >= 0 {
+		return "it is unknown " + checker.WhereStoragesAre(reserves[i].Unplaced)
+	}
 
-	return format.Count(worst.Stranded, "guest") + " of " + worst.Name + format.Plural(worst.Stranded, " fits", " fit") + " nowhere else"
+	return ""
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleReserve reports the failure after which HA has the most guests that fit nowhere, or else that may not restart. It is
+// ruleReserve reports the failure after which HA has the most guests that fit nowhere or hang, or else that may. It is
 // a weak point like a single link, and no fault.
 func ruleReserve(f *facts.Facts) []checker.Finding {
 	reserves := facts.Reserves(f)
-	if len(reserves) == 0 || reserves[0].Guest == "" {
+	if len(reserves) == 0 || !reserves[0].Hindered() {
 		return nil
 	}
 
@@ -24,9 +24,13 @@ func ruleReserve(f *facts.Facts) []checker.Finding {
 		Evidence: format.Values{"failure": worst.Name, "guests": worst.Guests, "stranded": worst.Stranded, "doubtful": worst.Doubtful},
 	}
 
+	if worst.Outage.Reason != "" {
+		found.Advice = "put the guests' disks on a storage that outlasts " + worst.Name + ", or replicate them"
+	}
+
 	var others []string
 	for i := range reserves[1:] {
-		if r := &reserves[1+i]; r.Guest != "" {
+		if r := &reserves[1+i]; r.Hindered() {
 			others = append(others, r.Name)
 		}
 	}

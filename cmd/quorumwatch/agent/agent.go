@@ -122,7 +122,7 @@ func newAgent(c Config, o *outer) *Agent {
 		planner: a.planner, addresses: addresses, probes: a.probes, role: role, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
-		exposure: &exposure{}, disk: &systemDisk{}, management: &management{}, capacity: &capacity{},
+		exposure: &exposure{}, disk: &systemDisk{}, management: &management{}, capacity: &capacity{}, servers: &servers{}, ceph: &cephPools{},
 	}, outputs{reports: a.reports, traces: a.traces, memoryStore: memoryStore})
 
 	a.startWithLiveness("config", a.planner.run)
@@ -220,6 +220,17 @@ func (a *Agent) watchProxmox() {
 
 	a.judge.capacity = &capacity{log: a.config.Log, wake: newSignal(), parsed: map[uint32]parsedInventory{}}
 	a.startWithLiveness("capacity", a.judge.capacity.run)
+
+	a.judge.servers = &servers{plans: a.planner.Latest, pve: a.judge.pve, resolver: a.config.Resolver}
+	if a.config.Host != nil {
+		a.judge.servers.neighbours = a.config.Host.Neighbours
+	}
+	a.startWithLiveness("servers", a.judge.servers.run)
+
+	if a.config.Ceph != nil {
+		a.judge.ceph = &cephPools{read: a.config.Ceph, pve: a.judge.pve}
+		a.start("ceph", a.judge.ceph.run)
+	}
 
 	if a.config.Journal != nil {
 		a.judge.fenceLog = &fenceLog{journal: a.config.Journal, log: a.config.Log}

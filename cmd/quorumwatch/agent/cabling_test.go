@@ -63,7 +63,7 @@ func TestCablingAndCeph(t *testing.T) {
 		if s.Cabling == nil || !s.Cabling.DeviceKnown || !slices.Equal(s.Cabling.DeviceLinks, []int{1}) {
 			t.Errorf("the cabling is %+v", s.Cabling)
 		}
-		if want := "the cluster survives the loss of any one node, but not of site a"; s.State != checker.Safe || s.Reason.String() != want {
+		if want := "quorum survives the loss of any one node, but not of site a (for Ceph)"; s.State != checker.Safe || s.Reason.String() != want {
 			t.Errorf("the standing is %v: %v; want Safe: %s", s.State, s.Reason, want)
 		}
 

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"net/netip"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
@@ -43,7 +46,8 @@ type capacity struct {
 	parsed     map[uint32]parsedInventory // The key is the node.
 	reserves   []checker.Reserve
 	reservesAt time.Time
-	nodes      []placement.Node // The reserves are those of these nodes.
+	nodes      []placement.Node // The reserves are those of these nodes and storages.
+	storages   []placement.SharedStorage
 }
 
 // capacityNews has what must change for a new capacityJob.
@@ -51,24 +55,32 @@ type capacityNews struct {
 	placedAt  time.Time
 	inventory *proxmox.Inventory
 	documents int
+	servers   *map[string]placement.Sighting
 	next      *checker.NextFailure // It is the first one. Reports share the list until it changes.
 }
 
 // capacityJob is the input of the task.
 type capacityJob struct {
-	report     *checker.Report
-	pve        proxmox.Snapshot // as it was read
-	own        *proxmox.Inventory
-	documents  map[uint32]mesh.Document
-	deviceMACs []string
+	report    *checker.Report
+	pve       proxmox.Snapshot // as it was read
+	own       *proxmox.Inventory
+	documents map[uint32]mesh.Document
+
+	// These show where the servers are.
+	plan         *plan
+	addresses    nodeAddresses
+	servers      map[string]placement.Sighting
+	storageSites map[string]string
 }
 
 // capacityResult is its output.
 type capacityResult struct {
-	demands     []placement.Demand
-	offers      []placement.Offer
-	deviceGuest string
+	demands  []placement.Demand
+	offers   []placement.Offer
+	storages []placement.SharedStorage
+	device   placement.Server // It is the QDevice's server, if that is a node or a guest.
 
+	warnings []corosync.Problem
 	reserves []checker.Reserve
 	failing  []checker.FailingReplication
 }
@@ -76,7 +88,10 @@ type capacityResult struct {
 // applyTo returns a copy of c that has the result.
 func (r *capacityResult) applyTo(c *proxmox.Placement) *proxmox.Placement {
 	out := *c
-	out.Demands, out.Offers, out.DeviceGuest = r.demands, r.offers, r.deviceGuest
+	out.Demands, out.Offers, out.Storages = r.demands, r.offers, r.storages
+	if out.DeviceGuest = r.device.Guest; r.device.Guest == "" {
+		out.DeviceNode = r.device.Node
+	}
 
 	return &out
 }
@@ -85,6 +100,7 @@ func (r *capacityResult) applyTo(c *proxmox.Placement) *proxmox.Placement {
 type parsedInventory struct {
 	data      []byte
 	inventory *proxmox.Inventory
+	addresses []netip.Addr
 }
 
 // complete adds the newest result to the input of the judge.
@@ -92,6 +108,7 @@ func (c *capacity) complete(in *checker.Input) {
 	if result := c.newest.Load(); result != nil && in.Proxmox.Placement != nil {
 		in.Proxmox.Placement = result.applyTo(in.Proxmox.Placement)
 		in.Reserves, in.FailingReplications = result.reserves, result.failing
+		in.Warnings = append(slices.Clip(in.Warnings), result.warnings...)
 	}
 }
 
@@ -99,7 +116,7 @@ func (c *capacity) complete(in *checker.Input) {
 func (j *judgeTask) feedCapacity(rep *checker.Report, pve *proxmox.Snapshot) {
 	c := j.capacity
 
-	news := capacityNews{placedAt: pve.PlacedAt, inventory: pve.Inventory, documents: c.exchange.Changes}
+	news := capacityNews{placedAt: pve.PlacedAt, inventory: pve.Inventory, documents: c.exchange.Changes, servers: j.servers.newest.Load()}
 	if s := rep.Standing; s != nil && len(s.Next) > 0 {
 		news.next = &s.Next[0]
 	}
@@ -112,9 +129,8 @@ func (j *judgeTask) feedCapacity(rep *checker.Report, pve *proxmox.Snapshot) {
 	if pve.Inventory != nil {
 		job.own = pve.Inventory.WithAddresses(j.addresses.Latest(), pve.Migration.Network)
 	}
-	if facts := j.facts.Latest(); facts != nil {
-		job.deviceMACs = facts.deviceMACs
-	}
+	job.plan, job.addresses = j.merged.plan, addressesToTell(j.addresses.Latest())
+	job.servers, job.storageSites = valueOf(&j.servers.newest), j.planner.Settings().StorageSites
 
 	c.job.Store(job)
 	c.wake.raise()
@@ -135,18 +151,20 @@ func (c *capacity) run(ctx context.Context, liveness *liveness) error {
 }
 
 func (c *capacity) work(job *capacityJob) {
-	c.document.Store(new(documentOf(job.own)))
+	c.document.Store(new(documentOf(job.own, job.addresses)))
 	if job.pve.Placement == nil {
 		c.newest.Store(nil)
 		return
 	}
 
-	joined := proxmox.WithInventories(job.pve.Placement, c.inventories(job))
+	inventories := c.inventories(job)
+	joined := proxmox.WithInventories(job.pve.Placement, inventories)
 	result := &capacityResult{demands: joined.Demands, offers: joined.Offers}
-	for i := range joined.Demands {
-		if d := &joined.Demands[i]; slices.ContainsFunc(job.deviceMACs, func(mac string) bool { return slices.Contains(d.MACs, mac) }) {
-			result.deviceGuest = d.ID
-		}
+
+	evidence := c.evidence(job, inventories)
+	result.storages, result.warnings = joined.Locate(evidence), unknownStorages(job.storageSites, joined.Storages)
+	if server := deviceServer(job.plan); server != "" {
+		result.device, _ = joined.HostOf(server, evidence) // It is zero if the server is neither.
 	}
 
 	result.failing = checker.FailingReplications(joined)
@@ -162,16 +180,17 @@ func (c *capacity) work(job *capacityJob) {
 // renewReserves returns the reserves of the next failures in a Report. It computes them again if that is due.
 func (c *capacity) renewReserves(r *checker.Report, placed *proxmox.Placement) []checker.Reserve {
 	recent := r.At.Sub(c.reservesAt) < time.Duration(len(placed.Demands))*restPerGuest
-	if !recent || len(c.reserves) == 0 || !slices.Equal(c.nodes, placed.Nodes) {
-		c.reserves, c.reservesAt, c.nodes = checker.Reserves(r.Standing.Next, placed), r.At, placed.Nodes
+	if !recent || len(c.reserves) == 0 || !slices.Equal(c.nodes, placed.Nodes) || !reflect.DeepEqual(c.storages, placed.Storages) {
+		c.reserves, c.reservesAt = checker.Reserves(r.Standing.Next, placed), r.At
+		c.nodes, c.storages = placed.Nodes, placed.Storages
 	}
 
 	return c.reserves
 }
 
-// documentOf returns an inventory as the other nodes get it, or nil. The states of the replicas are left out if there are
-// too many.
-func documentOf(inv *proxmox.Inventory) []byte {
+// documentOf returns an inventory with the node's addresses as the other nodes get it, or nil. The states of the replicas
+// are left out if there are too many.
+func documentOf(inv *proxmox.Inventory, addresses nodeAddresses) []byte {
 	if inv == nil {
 		return nil
 	}
@@ -180,7 +199,11 @@ func documentOf(inv *proxmox.Inventory) []byte {
 	shorter.Replicas = nil
 
 	for _, v := range []*proxmox.Inventory{inv, &shorter} {
-		if data, err := json.Marshal(v); err == nil && len(data) <= mesh.MaxDocument {
+		document := struct {
+			*proxmox.Inventory
+			nodeAddresses
+		}{v, addresses}
+		if data, err := json.Marshal(document); err == nil && len(data) <= mesh.MaxDocument {
 			return data
 		}
 	}
@@ -204,7 +227,7 @@ func (c *capacity) inventories(job *capacityJob) map[string]*proxmox.Inventory {
 			if err != nil {
 				c.log.Debug().Err(err).Str("node", n.Name).Msg("inventory dropped")
 			}
-			c.parsed[n.ID] = parsedInventory{document.Data, inv}
+			c.parsed[n.ID] = parsedInventory{document.Data, inv, parseAddresses(document.Data)}
 		}
 		all[n.Name] = c.parsed[n.ID].inventory
 	}

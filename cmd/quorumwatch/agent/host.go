@@ -89,9 +89,6 @@ type machineFacts struct {
 	unsynced   bool
 	key        lint.KeyFile
 	corosync   string // It is the version of the package.
-
-	// deviceMACs has the hardware addresses of the quorum device's server, if it is in a network of this host.
-	deviceMACs []string
 }
 
 // Latest returns the last reading, or nil before the first.
@@ -114,11 +111,7 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 
 		if p != nil && due {
 			at, last = time.Now(), p
-			servers := h.deviceServers(ctx, p)
-			ends = append(linkEnds(p), h.deviceEnds(servers)...)
-			if h.host.Neighbours != nil {
-				facts.deviceMACs = h.host.Neighbours(servers)
-			}
+			ends = append(linkEnds(p), h.deviceEnds(h.deviceServers(ctx, p))...)
 			facts.unsynced = h.clockUnsynchronized()
 			facts.key = host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile))
 			facts.corosync = installed.Version(os.DirFS("/"))

@@ -33,6 +33,8 @@ type sources struct {
 	counters        *hostCounters
 	disk            *systemDisk
 	capacity        *capacity
+	servers         *servers
+	ceph            *cephPools
 	routes          *routes
 	silences        *silences
 	notifier        *notifier
@@ -217,6 +219,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		Measured:      j.measured(),
 		Probing:       j.probes.probing(now),
 		Proxmox:       j.pve(),
+		Ceph:          j.ceph.Latest(now),
 		FenceLog:      j.fenceLog.Latest(),
 		UsuallyOff:    j.planner.Settings().UsuallyOff,
 		FailingLoss:   j.planner.Settings().FailingLoss,

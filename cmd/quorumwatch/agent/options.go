@@ -16,6 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Config is everything that an agent needs. Its parts can be real or simulated.
@@ -56,6 +57,9 @@ type Config struct {
 	// OnProxmox says that this host is a node of Proxmox VE, even if the agent does not follow it.
 	OnProxmox bool
 
+	// Ceph asks the cluster's own Ceph about its pools. It is called only if Proxmox has monitors, and may be nil.
+	Ceph func(ctx context.Context) proxmox.CephData
+
 	// Cabling is that of a simulated node, which has no Host.
 	Cabling *checker.Cabling
 
@@ -91,6 +95,7 @@ type Settings struct {
 	UnusualDelay     time.Duration     // round trips that far above the usual ones are a warning; 0: 20 ms
 	FailingLoss      float64           // a link that loses this share or more cannot replace another one; 0: 1 %
 	Sites            map[string]string // site by node name or nodeid
+	StorageSites     map[string]string // site by the name of a shared storage
 	Interval         time.Duration     // of token-sized probes
 	FullSize         int               // UDP payload of full-size probes on IPv4; 0: none
 	FullSizeInterval time.Duration

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -35,6 +36,7 @@ func (m *merged) build() Config {
 		Proxmox:      m.buildProxmox(),
 		Probe:        m.buildProbe(),
 		Sites:        m.buildSites(),
+		StorageSites: m.buildStorageSites(),
 		Login:        m.buildLogin(),
 		Clusters:     m.buildClusters(),
 		UsuallyOff:   m.viper.GetStringSlice("usually_off"),
@@ -134,10 +136,12 @@ func (m *merged) buildProbe() Probe {
 	return p
 }
 
-// rawSite is an element of sites: a place whose nodes can fail together.
+// rawSite is an element of sites: a place whose nodes and storages can fail together.
 type rawSite struct {
 	Name  string   `yaml:"name"`
 	Nodes []string `yaml:"nodes"` // names, or nodeids in decimal
+
+	Storages []string `yaml:"storages,omitempty"`
 }
 
 func (m *merged) buildSites() map[string]string {
@@ -148,7 +152,7 @@ func (m *merged) buildSites() map[string]string {
 		if s.Name == "" {
 			m.report(at, problem("", "a site needs a name"))
 		}
-		if len(s.Nodes) == 0 {
+		if len(s.Nodes)+len(s.Storages) == 0 {
 			m.report(at, problem("write nodes: [n1, n2]", "a site needs nodes"))
 		}
 		if slices.ContainsFunc(sites[:i], func(other rawSite) bool { return other.Name == s.Name && s.Name != "" }) {
@@ -159,6 +163,27 @@ func (m *merged) buildSites() map[string]string {
 				m.report(fmt.Sprintf("%s.nodes[%d]", at, j), problem("", "node %q is already in site %q", node, other))
 			}
 			siteOf[node] = s.Name
+		}
+	}
+	return siteOf
+}
+
+// buildStorageSites returns the site of each storage that sites names, or nil.
+func (m *merged) buildStorageSites() (siteOf map[string]string) {
+	for i, s := range listOf[rawSite](m, "sites") {
+		for j, storage := range s.Storages {
+			at := fmt.Sprintf("sites[%d].storages[%d]", i, j)
+
+			switch other, taken := siteOf[storage]; {
+			case storage == "" || strings.ContainsAny(storage, " ,:/"):
+				m.report(at, problem("write its name as in /etc/pve/storage.cfg: storages: [nas, san]", "%q is not the name of a storage", storage))
+			case taken:
+				m.report(at, problem("give a storage that outlasts each site a site of its own, without nodes", "storage %q is already in site %q", storage, other))
+			case siteOf == nil:
+				siteOf = map[string]string{storage: s.Name}
+			default:
+				siteOf[storage] = s.Name
+			}
 		}
 	}
 	return siteOf

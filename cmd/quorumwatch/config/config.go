@@ -23,6 +23,7 @@ type Config struct {
 	UnusualDelay time.Duration     // round trips that far above the usual ones are a warning
 	FailingLoss  float64           // a link that loses this share or more cannot replace another one
 	Sites        map[string]string // site of each node, by name or nodeid
+	StorageSites map[string]string // site of each shared storage that sites names
 	Targets      []string          // hosts that are watched without Corosync
 	Web          Web
 	Log          Log

@@ -76,7 +76,8 @@ func (p *Plan) namedMonitors(in *whatif.Input) (*whatif.Ceph, error) {
 	return named, nil
 }
 
-// monitorsOf returns the monitors of the Ceph of a ceph.conf. It asks Ceph itself, unless the cluster is taken to be healthy.
+// monitorsOf returns the monitors of the Ceph of a ceph.conf. It asks Ceph itself, also about its pools, unless the cluster is
+// taken to be healthy.
 func (p *Plan) monitorsOf(ctx context.Context, file string, c *whatif.Cluster) (*whatif.Ceph, error) {
 	text, err := ReadFile(file, MaxText)
 	if err != nil {
@@ -86,7 +87,10 @@ func (p *Plan) monitorsOf(ctx context.Context, file string, c *whatif.Cluster) (
 	if !p.Healthy {
 		quorum, err := ceph.ReadQuorum(ctx, ctl.Exec{}, file)
 		if err == nil {
-			return placeQuorum(quorum, c), nil
+			placed := placeQuorum(quorum, c)
+			placed.PlaceData((&ceph.Pools{Runner: ctl.Exec{}, Conf: file}).Read(ctx), c.Hosts())
+
+			return placed, nil
 		}
 
 		p.notes = append(p.notes, fmt.Sprintf("Ceph could not be asked (%v), so the monitors in %s are assumed to run", err, file))
