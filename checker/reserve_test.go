@@ -20,7 +20,7 @@ func loaded(nodes, guests int, available int64) (*proxmox.Placement, []NextFailu
 		ref := NodeRef{ID: uint32(n + 1), Name: fmt.Sprint("n", n+1)}
 		c.Nodes = append(c.Nodes, placement.Node{Name: ref.Name})
 		c.Offers = append(c.Offers, placement.Offer{
-			Node: ref.Name, CPUs: 8, Memory: &placement.Memory{Available: available << 30}, Storages: []placement.Space{{Name: "nas"}},
+			Node: ref.Name, CPUs: 8, Memory: &placement.Memory{Available: (available + 1) << 30}, Storages: []placement.Space{{Name: "nas"}},
 			Host: &placement.Host{Arch: "x86_64", Bridges: []string{"vmbr0"}, BridgesKnown: true},
 		})
 

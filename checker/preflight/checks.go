@@ -29,7 +29,7 @@ func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) 
 		text := "No agent answers. Packet loss, waits for the token, ports, watchdogs and guests were not seen."
 		all = append(all, Check{"agent", Condition, text})
 	} else {
-		all = append(all, s.checkPorts(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
+		all = append(all, s.checkPorts(action), s.checkLinkUsers(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
 		all = append(all, s.checkHA(action), s.checkMaintenance(action))
 		all = append(all, s.checkGuests(action, guests)...)
 		all = append(all, s.checkStorages(action)...)

@@ -243,7 +243,7 @@ func (a *Agent) watchMachine(guard *portGuard) {
 	c := a.config
 	j := a.judge
 
-	j.facts = &hostFacts{host: c.Host, planner: a.planner, resolver: c.Resolver, changed: j.hurry, log: c.Log}
+	j.facts = &hostFacts{host: c.Host, storage: storageWatch{pve: j.pve}, planner: a.planner, resolver: c.Resolver, changed: j.hurry, log: c.Log}
 	j.counters = &hostCounters{read: c.Host.Counters, facts: j.facts, probes: a.probes, pve: j.pve}
 	j.routes = &routes{
 		host: c.Host, port: c.Probe.Port, guard: guard, planner: a.planner, reports: a.reports, state: a.state, role: j.role,

@@ -114,7 +114,7 @@ func TestReserve(t *testing.T) {
 		files["b1"].noBridge.Store(false)
 		files["b2"].availableGiB.Store(6)
 		files["a1"].failures.Store(3)
-		expect(20*time.Second, checker.No, "it needs 8 GiB of memory, and 6 GiB are left on b1",
+		expect(20*time.Second, checker.No, "it needs 8 GiB of memory, and 5 GiB are left on b1",
 			"warning replication-failing: the replication of vm:100 from a1 to b1 has failed 3 times in a row; the replica is 3 days old")
 
 		files["b2"].availableGiB.Store(16)

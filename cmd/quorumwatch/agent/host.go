@@ -76,7 +76,8 @@ type hostFacts struct {
 	changed  signal // It is raised after each reading.
 	newest   atomic.Pointer[machineFacts]
 
-	speeds speeds
+	speeds  speeds
+	storage storageWatch
 
 	// clockUnknown is set while the kernel does not tell the state of its clock.
 	clockUnknown bool
@@ -107,11 +108,12 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 	)
 	for {
 		p := h.planner.Latest()
-		due := p != last || time.Since(at) >= hostEvery
+		due := h.storage.changed() || p != last || time.Since(at) >= hostEvery
 
 		if p != nil && due {
 			at, last = time.Now(), p
 			ends = append(linkEnds(p), h.deviceEnds(h.deviceServers(ctx, p))...)
+			ends = append(ends, h.storageEnds(ctx, h.storage.use)...)
 			facts.unsynced = h.clockUnsynchronized()
 			facts.key = host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile))
 			facts.corosync = installed.Version(os.DirFS("/"))

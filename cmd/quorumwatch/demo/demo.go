@@ -130,7 +130,9 @@ func (d *Demo) addAgent(n *simulation.Node) {
 	c := &n.Config
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
 	c.Proxmox = d.pve.node(n.Node, d.cluster.Driver.Daemon(n.ID))
-	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device} // Each link and the device's path have a port of their own.
+
+	// Each link, the device's path and the guests have a port of their own.
+	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device, Users: &checker.LinkUsers{StorageKnown: true}}
 	c.Migration = func(f *migrate.Facts) { d.inventWays(f, n.Node) }
 	if ring := c.LocalAddrs; d.stage.migration.IsValid() {
 		c.LocalAddrs = func() ([]netip.Addr, error) {
