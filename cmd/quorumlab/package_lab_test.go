@@ -86,8 +86,8 @@ func (m machine) run(args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// install copies a package to the machine, and installs it.
-func (m machine) install(file string) {
+// install copies a package to the machine, installs it, and returns what that prints.
+func (m machine) install(file string) string {
 	m.Helper()
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -98,7 +98,7 @@ func (m machine) install(file string) {
 	if err := put.Run(); err != nil {
 		m.Fatal(err)
 	}
-	m.run("dpkg", "--force-confold", "-i", "/tmp/package.deb")
+	return m.run("dpkg", "--force-confold", "-i", "/tmp/package.deb")
 }
 
 // makeDeb builds the packages, and returns that of the agent.
@@ -177,7 +177,7 @@ func TestPackage(t *testing.T) {
 	if starts := m.run("journalctl", "-u", "quorumwatch", "-o", "cat", "--grep", "agent started"); strings.Count(starts, "\n") != 1 {
 		t.Errorf("installation and upgrade started the agent other than twice:\n%s", starts)
 	}
-	m.run("systemctl", "enable", "quorumwatch-hub")
+	m.checksSettings(newer)
 	m.run("dpkg", "--remove", "quorumwatch")
 	m.run("sh", "-c", "! systemctl is-active quorumwatch && grep mine /etc/quorumwatch/quorumwatch.yaml && test -d /var/lib/quorumwatch")
 	m.run("dpkg", "--purge", "quorumwatch")
@@ -185,6 +185,56 @@ func TestPackage(t *testing.T) {
 	if links := m.run("find", "/etc/systemd/system", "-name", "quorumwatch*"); links != "" {
 		t.Errorf("the purge has left:\n%s", links)
 	}
+}
+
+// checksSettings installs a package again and again. A service keeps running if the package refuses its settings, wherever
+// systemd takes them from. It leaves the hub enabled.
+func (m machine) checksSettings(file string) {
+	m.Helper()
+	const (
+		agent, hub = "quorumwatch", "quorumwatch-hub"
+		dropIn     = "/etc/systemd/system/quorumwatch.service.d/test.conf"
+		options    = "/etc/default/quorumwatch-hub"
+		service    = "[Service]\n"
+		command    = service + "ExecStart=\nExecStart=/usr/bin/quorumwatch agent "
+	)
+	m.run("sh", "-c", `mkdir -p "${0%/*}"; echo 'alerts: {webhooks: []}' > /etc/old.yaml; echo QUORUMWATCH_OLD=1 > /etc/old.env`, dropIn)
+	m.run("systemctl", "enable", "--now", hub)
+
+	for _, c := range []struct {
+		unit, file, text, says string
+		stays                  bool
+	}{
+		{agent, dropIn, service + "Environment='A=b c' QUORUMWATCH_CONFIG=/etc/old.yaml", "this key was removed", true},
+		{agent, dropIn, service + "EnvironmentFile=-/etc/none\nEnvironmentFile=/etc/old.env", "QUORUMWATCH_OLD", true},
+		{agent, dropIn, service + "EnvironmentFile=/etc/none", "the check has not ended", true},
+		{agent, dropIn, command + "--config /etc/old.yaml", "this key was removed", true},
+		{agent, dropIn, command + "--web.listen-address 127.0.0.1:8412\nEnvironmentFile=-/etc/none", "", false},
+		{hub, options, `OPTIONS="--keep 24h --old"`, "--old", true},
+		{hub, options, `OPTIONS=--url http://hub.example.org`, "invalid URL", true},
+		{hub, options, `OPTIONS="--listen 127.0.0.1:8412"`, "address already in use", false},
+	} {
+		m.run("sh", "-c", `printf '%s\n' "$1" > "$0"`, c.file, c.text)
+		before := m.run("systemctl", "show", "--property", "MainPID", c.unit)
+		said := m.install(file)
+		stays := m.run("systemctl", "show", "--property", "MainPID", c.unit) == before
+
+		if stays != c.stays || !strings.Contains(said, c.says) || strings.Contains(said, "WARNING") != (c.says != "") {
+			m.Errorf("with %q, want %q, and the old process: %v\n%s", c.text, c.says, c.stays, said)
+		}
+		m.run("rm", c.file)
+	}
+
+	// The manual passes a TLS key to the hub as a credential.
+	m.run("sh", "-ec", `cd /etc/systemd/system; mkdir quorumwatch-hub.service.d
+		openssl req -x509 -newkey ed25519 -nodes -subj /CN=hub -keyout - -out - > /etc/hub.pem
+		printf '[Service]\nLoadCredential=key.pem:/etc/hub.pem\n' > quorumwatch-hub.service.d/test.conf
+		key=/run/credentials/quorumwatch-hub.service/key.pem; echo "OPTIONS=--tls-cert $key --tls-key $key" > "$0"
+		systemctl daemon-reload; systemctl restart quorumwatch-hub`, options)
+	if said := m.install(file); strings.Contains(said, "WARNING") {
+		m.Errorf("a hub with a credential:\n%s", said)
+	}
+	m.run("sh", "-c", "systemctl is-active quorumwatch-hub && rm -r /etc/systemd/system/quorumwatch*.service.d")
 }
 
 // checkManual checks that the package has the manual and the examples, and that a hint of its program names a file

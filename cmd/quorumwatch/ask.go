@@ -56,9 +56,6 @@ func newWhatIf(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *
 			r, err = refused.Report(set), nil
 		}
 		if err != nil {
-			if q.nagios { // monitoring reads standard output
-				fmt.Fprintf(q.out, "UNKNOWN - %v\n", err)
-			}
 			return 0, err
 		}
 		return r.Answer, q.write(r)
@@ -93,7 +90,7 @@ func newQuestion(p *process, cmd *cobra.Command, ask func(ctx context.Context, q
 	return q
 }
 
-// unanswered prints an error and returns the exit status of a question without an answer.
+// unanswered adds hints to an error, and gives it the exit status of a question without an answer.
 func (q *question) unanswered(err error) error {
 	if _, answer := errors.AsType[statusError](err); answer || err == nil {
 		return err
@@ -111,8 +108,7 @@ func (q *question) unanswered(err error) error {
 	case errors.Is(err, whatif.ErrOtherNodes):
 		err = &hinted{err, "if this is the corosync.conf of another cluster, use --corosync-config with the right one; if nodes have joined, use a newer record"}
 	}
-	printError(q.err, err)
-	return statusError(whatif.Unknown)
+	return noAnswer{err}
 }
 
 // modelling is the progress of a command that runs the model.

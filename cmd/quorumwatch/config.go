@@ -71,6 +71,7 @@ on the network for which web.config_file has no TLS or no login.`,
 		},
 	}
 	config.RegisterFlags(cmd.Flags())
+	config.AcceptExporterFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&otherHost, "other-host", false, "the file is for another host: do not look for its certificates here")
 	return cmd
 }

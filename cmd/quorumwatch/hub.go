@@ -27,6 +27,7 @@ import (
 func newHubCommand(p *process) *cobra.Command {
 	var s hub.Server
 	var files hubFiles
+	var check bool
 	database := "hub.db"
 	cmd := &cobra.Command{
 		Use:   "hub",
@@ -54,12 +55,16 @@ It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 	f.StringVar(&s.Issuer, "oidc-issuer", "", "`URL` of an identity provider with OpenID Connect")
 	f.StringVar(&s.ClientID, "oidc-client", "", "`ID` of the hub at the identity provider")
 	f.StringVar(&files.secret, "oidc-secret-file", "", "`file` with the hub's secret at the identity provider")
+	f.BoolVar(&check, "check", false, "only check the other flags and their files; leave the database and the port alone")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if s.Keep <= 0 {
 			return usage("to keep reports for a hundred years, use --keep 876000h", "--keep %v would delete every report", s.Keep)
 		}
 		if err := files.load(&s); err != nil {
 			return err
+		}
+		if check {
+			return s.Check()
 		}
 
 		return withStore(cmd.Context(), database, func(db *store.Store) error {

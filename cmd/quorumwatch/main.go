@@ -22,6 +22,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/banner"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/measure"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -58,11 +59,16 @@ type process struct {
 func run(ctx context.Context, args []string, p *process) int {
 	root := newRootCommand(p)
 	root.SetArgs(repeatSiteFlag(args))
-	if err := root.ExecuteContext(ctx); err != nil {
-		printError(p.err, err)
-		return exitStatus(err)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return 0
 	}
-	return 0
+
+	printError(p.err, err)
+	if _, answered := errors.AsType[statusError](err); !answered && tellMonitoring(p.out, args, err) {
+		return int(whatif.Unknown)
+	}
+	return exitStatus(err)
 }
 
 func newRootCommand(p *process) *cobra.Command {
@@ -147,10 +153,18 @@ type statusError int
 
 func (e statusError) Error() string { return fmt.Sprintf("exit status %d", int(e)) }
 
+// noAnswer is the error of a command whose exit status is its answer, so that 1 would be mistaken for one.
+type noAnswer struct{ error }
+
+func (e noAnswer) Unwrap() []error { return []error{e.error} }
+
 // exitStatus maps an error to the status of the process.
 func exitStatus(err error) int {
 	if status, ok := errors.AsType[statusError](err); ok {
 		return int(status)
+	}
+	if _, ok := errors.AsType[noAnswer](err); ok {
+		return int(whatif.Unknown)
 	}
 	if _, ok := errors.AsType[*usageError](err); ok {
 		return exitUsage

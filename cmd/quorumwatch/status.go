@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -47,15 +48,21 @@ cluster, the worst first (docs/clusters.md).
 With --line it prints one line unless the cluster is Safe, and ends within 0.3 s. The login banner
 uses that (docs/monitors.md).
 
-Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown. Of several clusters
-the worst counts, in the order 2, 1, 3, 0.`,
+Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown or an error, such as a
+mistake in the configuration. Of several clusters the worst counts, in the order 2, 1, 3, 0.`,
 		Example: `  quorumwatch status
   quorumwatch status --agent pve1 --agent pve7 --agent-token file:/etc/quorumwatch/pve.token
   quorumwatch status --line
   quorumwatch status --nagios
   quorumwatch status --checkmk      # in /usr/lib/check_mk_agent/local`,
 		Args: arguments(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error { return s.run(cmd.Context()) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			err := s.run(cmd.Context())
+			if _, answer := errors.AsType[statusError](err); err == nil || answer || exitStatus(err) == exitUsage {
+				return err
+			}
+			return noAnswer{err}
+		},
 	}
 
 	s.agents.register(p, cmd, "agent to ask: a `host`, host:port, URL, or name of a configured cluster; repeatable "+

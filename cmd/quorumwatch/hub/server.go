@@ -27,12 +27,12 @@ type Server struct {
 	Issuer, ClientID, Secret string // of OpenID Connect; "": passwords only
 }
 
-// Run answers requests until ctx ends.
-func (s *Server) Run(ctx context.Context) error {
+// prepare completes and checks the settings. The caller closes the file of the AS numbers, unless it is nil.
+func (s *Server) prepare() (asn *maxminddb.Reader, err error) {
 	if s.URL == "" {
 		_, port, err := net.SplitHostPort(s.Listen)
 		if err != nil {
-			return &failure{reason: fmt.Sprintf("invalid address %q", s.Listen), hint: "use HOST:PORT or :PORT"}
+			return nil, &failure{reason: fmt.Sprintf("invalid address %q", s.Listen), hint: "use HOST:PORT or :PORT"}
 		}
 		s.URL = "http://127.0.0.1:" + port
 		if s.TLS != nil {
@@ -41,25 +41,46 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	s.URL = strings.TrimSuffix(s.URL, "/")
 	if u, err := url.Parse(s.URL); err != nil || u.Host == "" || u.Path != "" || u.Scheme != "https" && (u.Scheme != "http" || !local(u.Hostname())) {
-		return &failure{reason: fmt.Sprintf("invalid URL %q", s.URL), hint: "use https://NAME; http only works on this machine"}
-	}
-	s.ASN = func(netip.Addr) uint32 { return 0 }
-	if s.ASNFile != "" {
-		if info, err := os.Stat(s.ASNFile); err == nil && !info.Mode().IsRegular() { // The file is mapped, not read.
-			return fmt.Errorf("%s: not a regular file", s.ASNFile)
-		}
-		db, err := maxminddb.Open(s.ASNFile)
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.ASNFile, err)
-		}
-		defer db.Close()
-		s.ASN = lookup(db)
+		return nil, &failure{reason: fmt.Sprintf("invalid URL %q", s.URL), hint: "use https://NAME; http only works on this machine"}
 	}
 	if s.Issuer != "" {
-		var err error
 		if s.OIDC, err = NewOIDC(s.Issuer, s.ClientID, s.Secret, s.URL); err != nil {
-			return err
+			return nil, err
 		}
+	}
+	if s.ASNFile == "" {
+		return nil, nil
+	}
+	if info, err := os.Stat(s.ASNFile); err == nil && !info.Mode().IsRegular() { // The file is mapped, not read.
+		return nil, fmt.Errorf("%s: not a regular file", s.ASNFile)
+	}
+	if asn, err = maxminddb.Open(s.ASNFile); err != nil {
+		return nil, fmt.Errorf("%s: %w", s.ASNFile, err)
+	}
+	return asn, nil
+}
+
+// Check returns the error with which Run would refuse the settings. It needs no Store, and does not listen.
+func (s *Server) Check() error {
+	asn, err := s.prepare()
+	if asn != nil {
+		return asn.Close()
+	}
+	return err
+}
+
+// Run answers requests until ctx ends.
+func (s *Server) Run(ctx context.Context) error {
+	asn, err := s.prepare()
+	if err != nil {
+		return err
+	}
+	s.ASN = func(netip.Addr) uint32 { return 0 }
+	if asn != nil {
+		defer asn.Close()
+		s.ASN = lookup(asn)
+	}
+	if s.Issuer != "" {
 		go func() { _, _ = s.OIDC.discover(ctx, s.Log) }() // A wrong issuer shows in the log at once.
 	}
 	handler, err := New(s.Config)
