@@ -1,12 +1,13 @@
 package judge
 
 import (
-	"reflect"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // State is what one Step passes to the next: start times and the histories of paths, ring and membership. The zero
@@ -27,38 +28,41 @@ type State struct {
 // later steps of the wall clock have no effect on them. If the wall clock has been set back since the State was
 // written, the times keep their distance from the last Step. Resume removes invalid entries.
 func (s State) Resume(now time.Time) State {
-	ref := now.Round(0)
-	if s.Incidents.At.After(ref) {
-		ref = s.Incidents.At
-	}
-	eachTime(reflect.ValueOf(&s), func(t time.Time) time.Time { return now.Add(min(t.Sub(ref), 0)) })
+	instants.ChangeAll(&s, s.toClockOf(now))
 	s.State = s.State.Sanitize()
 	s.Conditions = s.Conditions.Sanitize()
 	return s
 }
 
-// eachTime applies change to all non-zero times in exported fields of v.
-func eachTime(v reflect.Value, change func(time.Time) time.Time) {
-	switch v.Kind() {
-	case reflect.Pointer:
-		if !v.IsNil() {
-			eachTime(v.Elem(), change)
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			eachTime(v.Index(i), change)
-		}
-	case reflect.Struct:
-		if t, ok := reflect.TypeAssert[time.Time](v); ok {
-			if !t.IsZero() && v.CanSet() {
-				v.Set(reflect.ValueOf(change(t)))
-			}
-			return
-		}
-		for i := range v.NumField() {
-			if v.Type().Field(i).IsExported() {
-				eachTime(v.Field(i), change)
-			}
-		}
+// toClockOf returns how Resume converts a time.
+func (s *State) toClockOf(now time.Time) func(time.Time) time.Time {
+	written := instants.Later(now.Round(0), s.Incidents.At)
+
+	// Later times remain if the clock was set back while the agent ran. They keep their distances too.
+	latest := written
+	for _, i := range s.allIncidents() {
+		latest = slices.MaxFunc([]time.Time{latest, i.Opened, i.Warned, i.Ended}, time.Time.Compare)
 	}
+
+	return func(t time.Time) time.Time {
+		if t.After(written) {
+			return now.Add(min(t.Sub(latest), 0))
+		}
+		return now.Add(t.Sub(written))
+	}
+}
+
+func (s *State) allIncidents() []incident.Incident {
+	return slices.Concat(s.Incidents.Open, s.Incidents.Lasting, s.Incidents.Past, s.Conditions.Open, s.Conditions.Past)
+}
+
+// Moves returns how a Resume at now will move the times at which incidents opened, together with the moves of earlier runs.
+// Others know an incident by that time.
+func (s State) Moves(now time.Time, earlier instants.Moves) instants.Moves {
+	var opened []time.Time
+	for _, i := range s.allIncidents() {
+		opened = append(opened, i.Opened, i.Period.Opened)
+	}
+
+	return earlier.Then(opened, s.toClockOf(now))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -50,6 +51,7 @@ func servePast(t *testing.T, mux *http.ServeMux) {
 
 	report := func() *checker.Report { return r }
 	keeper := archive.New(archive.Config{
+		Moves:  func() instants.Moves { return nil },
 		Report: report, Record: func(context.Context) *trace.Trace { return record }, Points: history.New("").Points,
 		Setup: func() month.Setup { return month.Setup{} }, Tasks: func() []proxmox.Task { return nil },
 		Standby: func() bool { return false }, State: statedir.New("", nil),

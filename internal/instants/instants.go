@@ -1,4 +1,4 @@
-// Package instants has min and max for time.Time.
+// Package instants has min and max for time.Time, and moves stored times to another clock.
 package instants
 
 import "time"

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -14,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -30,6 +32,7 @@ type memory struct {
 
 	Acknowledged mesh.Acks         `json:"acknowledged,omitempty"`
 	Located      map[string]string `json:"located,omitempty"` // sites from the locations in Proxmox VE
+	Moves        instants.Moves    `json:"moves,omitempty"`   // of the incidents in State, after the clock was set back
 
 	record *trace.Trace // of the last hour, in a file of its own; nil: not to be written now
 }
@@ -99,6 +102,7 @@ func (j *judgeTask) queueMemory(withRecord bool) {
 
 		Acknowledged: j.silences.faults.Latest(),
 		Located:      j.sites.located,
+		Moves:        j.memoryStore.latestMoves(),
 	}
 	if r := j.recording.recorder; withRecord && r != nil {
 		j.recording.saved = time.Now()
@@ -128,6 +132,16 @@ type memoryStore struct {
 
 	// recalled passes the open incidents of the earlier run to the record of the past.
 	recalled chan []checker.Incident
+
+	// moves lets that record recognize the incidents of earlier runs after the clock was set back.
+	moves atomic.Pointer[instants.Moves]
+}
+
+func (ms *memoryStore) latestMoves() instants.Moves {
+	if moves := ms.moves.Load(); moves != nil {
+		return *moves
+	}
+	return nil
 }
 
 func newMemoryStore(state *statedir.Dir, c record.Config, log zerolog.Logger) *memoryStore {

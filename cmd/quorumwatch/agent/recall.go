@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -97,6 +98,7 @@ func salvage(text []byte) memory {
 		Node         uint32
 		Silence      silence
 		Acknowledged mesh.Acks
+		Moves        instants.Moves
 		State        struct {
 			Incidents struct {
 				Open, Past, Lasting []json.RawMessage
@@ -116,7 +118,7 @@ func salvage(text []byte) memory {
 		return out
 	}
 
-	m := memory{Cluster: parts.Cluster, Node: parts.Node, Silence: parts.Silence, Acknowledged: parts.Acknowledged}
+	m := memory{Cluster: parts.Cluster, Node: parts.Node, Silence: parts.Silence, Acknowledged: parts.Acknowledged, Moves: parts.Moves}
 	m.State.Incidents.At = parts.State.Incidents.At
 	m.State.Incidents.Open = readable(parts.State.Incidents.Open)
 	m.State.Incidents.Past = readable(parts.State.Incidents.Past)
@@ -201,6 +203,7 @@ func (j *judgeTask) recall(now time.Time, s stored) {
 	j.silences.newest.Store(&m.Silence)
 	j.silences.faults.list.Store(new(m.Acknowledged.Resume(now)))
 
+	j.memoryStore.moves.Store(new(m.State.Moves(now, m.Moves)))
 	j.state = m.State.Resume(now)
 	j.sites.located = m.Located
 	j.sites.recall(now, m.Sites, m.Trips)

@@ -22,6 +22,10 @@ type entry struct {
 	saved    time.Time // The file was written at this time.
 	recalled bool      // An earlier run of the agent has had the incident.
 	absorbed bool      // Another incident has taken this one in with all its packets, so it is to be removed.
+
+	// After the clock was set back, the Reports have earlier times for the incident. A final entry keeps its own.
+	opened time.Time     // The incident opened then, according to the Reports.
+	shift  time.Duration // The times of the pairs in the file must be moved by this, to agree with the head.
 }
 
 // head is the part of an entry that is always in memory.
@@ -35,14 +39,31 @@ func hasKey(i *checker.Incident, key string) bool {
 	return i.Key == key || slices.Contains(i.Former, key)
 }
 
-// same reports whether a newer state belongs to an incident. Its key and its first sign can change, but not when it opened.
-func same(old, newer *checker.Incident) bool {
-	return old.Opened.Round(0).Equal(newer.Opened.Round(0)) && hasKey(newer, old.Key)
+// is reports whether a reported incident is that of the entry. Its key and its first sign can change, but not when it opened.
+func (e *entry) is(i *checker.Incident) bool {
+	return e.opened.Equal(i.Opened.Round(0)) && hasKey(i, e.Incident.Key)
+}
+
+// set gives the entry a newer state of its incident.
+func (e *entry) set(i *checker.Incident) {
+	if e.onDisk && e.is(i) {
+		e.shift += e.opened.Sub(e.Incident.Opened)
+	}
+	e.head, e.opened, e.unsaved = head{Incident: *i}, i.Opened.Round(0), true
+}
+
+// moved returns a copy of the entries that knows when their incidents opened according to the Reports.
+func moved(old []entry, moves instants.Moves) []entry {
+	entries := slices.Clone(old)
+	for n := range entries {
+		entries[n].opened = moves.Of(entries[n].Incident.Opened).Round(0)
+	}
+	return entries
 }
 
 // merge returns the entries with the incidents of a Report, in the order in which they became known. It does not change old.
-func merge(old []entry, r *checker.Report) []entry {
-	entries := slices.Clone(old)
+func merge(old []entry, r *checker.Report, moves instants.Moves) []entry {
+	entries := moved(old, moves)
 	reported := slices.Concat(r.Record())
 	slices.SortStableFunc(reported, func(a, b checker.Incident) int { return a.Opened.Compare(b.Opened) })
 
@@ -60,8 +81,7 @@ func merge(old []entry, r *checker.Report) []entry {
 
 		present[n] = true
 		if e := &entries[n]; !e.Final || i.Ended.IsZero() {
-			e.head = head{Incident: *i}
-			e.unsaved = true
+			e.set(i)
 		}
 	}
 
@@ -75,8 +95,8 @@ func merge(old []entry, r *checker.Report) []entry {
 
 // recall returns the entries with the incidents that the previous run has stored as open. Their files may be older or
 // missing, and the first Report may already lack them. It does not change old.
-func recall(old []entry, open []checker.Incident) []entry {
-	entries := slices.Clone(old)
+func recall(old []entry, open []checker.Incident, moves instants.Moves) []entry {
+	entries := moved(old, moves)
 
 	for _, i := range open {
 		n := indexOf(entries, &i)
@@ -84,8 +104,8 @@ func recall(old []entry, open []checker.Incident) []entry {
 			n = len(entries)
 			entries = append(entries, entry{})
 		}
-		e := &entries[n]
-		e.head, e.recalled, e.unsaved = head{Incident: i}, true, true
+		entries[n].set(&i)
+		entries[n].recalled = true
 	}
 	return entries
 }
@@ -93,7 +113,7 @@ func recall(old []entry, open []checker.Incident) []entry {
 // indexOf returns the position of an incident's entry, or -1. That is not the entry of a part that it has taken in.
 func indexOf(entries []entry, i *checker.Incident) int {
 	for n := len(entries) - 1; n >= 0; n-- {
-		if e := &entries[n]; same(&e.Incident, i) && (e.Incident.Key == i.Key || !e.merged()) {
+		if e := &entries[n]; e.is(i) && (e.Incident.Key == i.Key || !e.merged()) {
 			return n
 		}
 	}
@@ -108,7 +128,7 @@ func continuedBy(entries []entry, i *checker.Incident, reported []checker.Incide
 		if old.Key != i.Key || !old.Ended.IsZero() || !tookIn(i, old) {
 			continue
 		}
-		if !slices.ContainsFunc(reported, func(o checker.Incident) bool { return same(old, &o) }) {
+		if !slices.ContainsFunc(reported, func(o checker.Incident) bool { return entries[n].is(&o) }) {
 			return n
 		}
 	}
@@ -153,7 +173,7 @@ func (e *entry) vanish(reported []checker.Incident) {
 // update counts the newest packets, given the pairs so far.
 func (e *entry) update(source evidence.Source, pairs []evidence.Pair) {
 	e.Pairs = source.Follow(&e.Incident, pairs)
-	e.onDisk = false
+	e.onDisk, e.shift = false, 0
 	e.unsaved = true
 
 	ended := e.Incident.Ended
@@ -185,8 +205,9 @@ func find(entries []entry, key string, at time.Time) *entry {
 			continue
 		}
 
-		// Links have whole seconds.
-		distance := max(i.Since.Sub(at)-time.Second, at.Sub(i.Warned), 0)
+		// Links have whole seconds. Those in a Report have its times.
+		from := func(at time.Time) time.Duration { return max(i.Since.Sub(at)-time.Second, at.Sub(i.Warned), 0) }
+		distance := min(from(at), from(at.Add(i.Opened.Sub(e.opened))))
 		// An incident that took another one in has its key and its time, too.
 		secondBest := found != nil && distance == nearest && found.Incident.Key == key && i.Key != key
 		if at.IsZero() || distance <= nearest && !secondBest {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 )
 
@@ -86,6 +87,7 @@ func (c Config) pairsOf(e *entry) ([]evidence.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
+	instants.ChangeAll(stored.Pairs, func(t time.Time) time.Time { return t.Add(e.shift) })
 	return stored.Pairs, nil
 }
 
@@ -186,7 +188,7 @@ func (r *run) prune(report *checker.Report) {
 
 	_, past := report.Record()
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
-		reported := func(i checker.Incident) bool { return same(&e.Incident, &i) }
+		reported := func(i checker.Incident) bool { return e.is(&i) }
 		surplus := excess > 0 && e.Final && !slices.ContainsFunc(past, reported)
 		if !surplus && !e.absorbed {
 			return false

@@ -22,6 +22,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -38,6 +39,9 @@ type Config struct {
 
 	// Recalled delivers the incidents that an earlier run has stored as open, before the first Report that continues them.
 	Recalled <-chan []checker.Incident
+
+	// Moves returns when the incidents of earlier runs opened according to the Reports, if the clock was set back since.
+	Moves func() instants.Moves
 
 	// The file for feedback needs these. Stored returns the newest trace on disk that begins before an instant, or nil.
 	Settings func(*checker.Report) feedback.Settings
@@ -141,11 +145,11 @@ func (r *run) step(ctx context.Context, report *checker.Report) {
 func (r *run) merge(report *checker.Report) {
 	select {
 	case open := <-r.Recalled:
-		r.entries = recall(r.entries, open)
+		r.entries = recall(r.entries, open, r.Moves())
 	default:
 	}
 
-	r.entries = merge(r.entries, report)
+	r.entries = merge(r.entries, report, r.Moves())
 }
 
 // follow adds the newest packets to the incidents that are not final, and measures the present faults.

@@ -93,7 +93,7 @@ func (k *Keeper) view(ctx context.Context) (snapshot, error) {
 		return k.config.Points(s, from, to, step)
 	}
 
-	v.entries = slices.DeleteFunc(merge(v.entries, v.report), func(e entry) bool { return e.absorbed })
+	v.entries = slices.DeleteFunc(merge(v.entries, v.report, v.Moves()), func(e entry) bool { return e.absorbed })
 	if anonymous.Is(ctx) {
 		v.report = v.report.WithoutGuestNames()
 		for n := range v.entries {

@@ -21,6 +21,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/route"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -39,6 +40,7 @@ type world struct {
 	edit   func(*checker.Report)
 	open   []checker.Incident
 	ended  []checker.Incident
+	moves  instants.Moves
 	setup  month.Setup
 	tasks  []proxmox.Task
 	points func(history.Series, time.Time) (history.Point, bool) // It returns the point of five minutes.
@@ -78,6 +80,7 @@ func (w *world) start() {
 		Points:  w.history,
 		Setup:   func() month.Setup { return w.setup },
 		Tasks:   func() []proxmox.Task { return w.tasks },
+		Moves:   func() instants.Moves { return w.moves },
 		Standby: func() bool { return false },
 		State:   w.state,
 		Port:    5412,
