@@ -27,6 +27,7 @@ type Status struct {
 	Device     DeviceStatus // the local corosync-qdevice; the zero value without a quorum device
 	Links      []LinkStatus // per peer and link
 	LinksAt    time.Time    // when Links were read; zero: At
+	Parallel   bool         // knet is seen to send over several links to one peer, which link_mode passive never does
 	TokenAt    TokenEvents  // the newest problems with the token in Corosync's log
 	LogSince   time.Time    // since when that log has been followed; zero: it is not, so the absence of messages means nothing
 	Ended      bool         // Corosync was stopped cleanly, according to that log; valid while Daemon is DaemonStopped
@@ -119,6 +120,7 @@ type LinkStatus struct {
 	Connected bool
 	MTU       int
 	DownCount uint64
+	Sent      uint64 // data packets; knet's pings are not among them
 }
 
 // LinkFailures returns how often a link has gone down, given its DownCount. libknet also counts the moment at which it enables the link.
@@ -180,6 +182,8 @@ func (m Map) KnetLinks(local uint32) []LinkStatus {
 			l.MTU = int(n)
 		case "down_count":
 			l.DownCount = n
+		case "tx_data_packets":
+			l.Sent = n
 		}
 		found[[2]uint32{node, link}] = l
 	}
@@ -190,7 +194,7 @@ func (m Map) KnetLinks(local uint32) []LinkStatus {
 
 // KnetLinkKeys returns the names below stats.knet.nodeN.linkL that LinkStatus needs.
 func KnetLinkKeys() []string {
-	return []string{"enabled", "connected", "mtu", "down_count"}
+	return []string{"enabled", "connected", "mtu", "down_count", "tx_data_packets"}
 }
 
 // SRP reads stats.srp.* of the stats map (exec/stats.c cs_srp_stats).

@@ -74,13 +74,19 @@ var linkRules = []Rule{
 	},
 	{
 		Code:  "link-mode-rr",
-		Finds: "packets alternate between the links (round robin)",
+		Finds: "packets alternate between the links (round robin), or Corosync still uses several links although the file has link_mode: passive",
 		Why:   "Links with different delays reorder the ring's packets, and a link that loses packets affects every message.",
-		Fix:   "set link_mode to passive",
+		Fix:   "set link_mode to passive. " + LinkModeRestart(true),
 		edits: true,
+
+		plainFix: "set link_mode to passive. " + LinkModeRestart(false),
 		check: func(c *check) {
-			if c.Config.LinkMode == "rr" && len(c.Config.Links) > 1 {
+			switch {
+			case c.Config.LinkMode == "rr" && len(c.Config.Links) > 1:
 				c.add(true, "totem.link_mode", nil, "packets alternate between the links (link_mode: rr)")
+			case c.Config.LinkMode == "passive" && c.Status.Parallel:
+				c.add(true, "totem.link_mode", nil, "Corosync still sends over several links, although the file has link_mode: passive")
+				c.found[len(c.found)-1].Advice = corosync.EditAdvice(corosync.AbsentNodes(c.Config, c.Status.Members), LinkModeRestart(c.Proxmox))
 			}
 		},
 	},
@@ -148,4 +154,15 @@ func overlayOf(c *corosync.Config, link int) netip.Prefix {
 		}
 	}
 	return netip.Prefix{}
+}
+
+// LinkModeRestart says how a changed link_mode takes effect. A node has no quorum while its Corosync restarts.
+func LinkModeRestart(proxmox bool) string {
+	first := "stop what would fence a node, such as Pacemaker and SBD"
+	if proxmox {
+		first = "disarm HA"
+	}
+
+	return "A reload does not change link_mode: " + first + ", then restart Corosync on one node after the other. " +
+		"Wait each time until every node is a member again"
 }

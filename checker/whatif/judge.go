@@ -172,6 +172,9 @@ func Judge(in Input) (*Report, error) {
 	r.Answer = why.answer()
 	r.word(why, &in)
 	r.awaitAbsent(&in)
+	if err := j.addRestarts(r); err != nil {
+		return nil, err
+	}
 
 	if in.Failures {
 		r.qualify()

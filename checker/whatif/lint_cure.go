@@ -35,6 +35,9 @@ func (f *LintedFile) correct(text []byte, problems []corosync.Problem, host lint
 			" first, or its Corosync does not start. Nodes with and without encryption cannot form a ring, so change all together; " +
 			"on Proxmox VE, disarm HA before: " + proxmox.DisarmPage()
 	}
+	if after != nil && f.Answer != Bad {
+		f.Cure.Caution = strings.Trim(f.Cure.Caution+". "+restartCaution(f.config, after, host.Proxmox || lint.WrittenByProxmox(after)), ". ")
+	}
 }
 
 func touchesCrypto(repairs []corosync.Correction) bool {

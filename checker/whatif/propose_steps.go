@@ -26,8 +26,14 @@ func (j *judge) steps(changed *Cluster) []manual.Step {
 	edit := []manual.Step{
 		manual.Do("keep a copy of /etc/corosync/corosync.conf, edit the file on every node as the diff above shows, then run on one", "corosync-cfgtool -R"),
 	}
-	if !j.fenced() && !lint.WrittenByProxmox(changed.Conf) {
-		return slices.Concat([]manual.Step{manual.Do(members, "corosync-quorumtool -s")}, edit, []manual.Step{running, reload, again})
+	if !j.onProxmox(changed.Conf) {
+		const status = "corosync-quorumtool -s"
+		restart := restartSteps(j.Cluster.Conf, changed.Conf, status)
+		if restart != nil {
+			stop := manual.Do("stop what would fence a node, such as Pacemaker and SBD")
+			restart = slices.Concat([]manual.Step{stop}, restart, []manual.Step{manual.Do("start again what you have stopped")})
+		}
+		return slices.Concat([]manual.Step{manual.Do(members, status)}, edit, restart, []manual.Step{running, reload, again})
 	}
 
 	var back []manual.Step
@@ -35,9 +41,13 @@ func (j *judge) steps(changed *Cluster) []manual.Step {
 		edit, back = proxmoxEdit(j.Cluster.Conf.Version, changed.Conf.Version)
 	}
 	disarm, arm := proxmox.DisarmSteps(j.HAVersion)
+	restart := restartSteps(j.Cluster.Conf, changed.Conf, "pvecm status")
 
-	return slices.Concat([]manual.Step{manual.Do(members, "pvecm status")}, disarm, edit, []manual.Step{running, reload, arm, again}, back)
+	return slices.Concat([]manual.Step{manual.Do(members, "pvecm status")}, disarm, edit, restart, []manual.Step{running, reload, arm, again}, back)
 }
+
+// onProxmox reports whether the steps for a file must be those of Proxmox VE.
+func (j *judge) onProxmox(c *corosync.Config) bool { return j.fenced() || lint.WrittenByProxmox(c) }
 
 // proxmoxEdit returns how to change Proxmox VE's corosync.conf from one config_version to another, and how to undo that.
 // Each command first checks the version. So a repeated one keeps the backup, and the way back undoes no later change.

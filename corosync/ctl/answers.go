@@ -170,6 +170,8 @@ func (l *loop) applyLinks(m corosync.Map, out Output, now time.Time) bool {
 	}
 	l.cur.Links = links
 	l.cur.LinksAt = now
+	l.linkUse = l.linkUse.After(links)
+	l.cur.Parallel = l.linkUse.Parallel()
 
 	if l.linksAll {
 		for _, k := range l.cur.Links {

@@ -31,6 +31,7 @@ type loop struct {
 	linkKeys []string // keys to read for the links; none: not determined yet
 	linksAll bool     // the running reading of the links covers all keys, and nothing has changed since it began
 
+	linkUse     corosync.LinkUse
 	linksLogged bool // The log that is being followed has lines about links, so its level includes them.
 
 	backoff  time.Duration

@@ -1,0 +1,58 @@
+package whatif
+
+import (
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
+)
+
+// This file has the restart that a change of link_mode needs: see corosync.LinkUse.
+
+func needsRestart(before, after *corosync.Config) bool { return before.LinkMode != after.LinkMode }
+
+// restartCaution says which restart a change of the file needs, or returns "".
+func restartCaution(before, after *corosync.Config, proxmox bool) string {
+	if !needsRestart(before, after) {
+		return ""
+	}
+
+	return lint.LinkModeRestart(proxmox) + "; the steps: " + manual.Page("guide/network.md#change-link_mode")
+}
+
+// restartSteps returns the steps that follow the reload of a change, if it needs any. members lists the members.
+func restartSteps(before, after *corosync.Config, members string) []manual.Step {
+	if !needsRestart(before, after) {
+		return nil
+	}
+
+	return []manual.Step{
+		manual.Do("a reload does not change link_mode. Restart Corosync on one node after the other, and go on only when every node is a member again. "+
+			"Going back needs these restarts too", "systemctl restart corosync", members),
+	}
+}
+
+// addRestarts names the restart that a change or a proposal needs.
+func (j *judge) addRestarts(r *Report) error {
+	before := j.Cluster.Conf
+
+	if caution := restartCaution(before, r.Last().cluster.Conf, j.onProxmox(before)); caution != "" {
+		r.Next = append(r.Next, caution)
+	}
+
+	for i := range r.Proposals {
+		p := &r.Proposals[i]
+		if !strings.Contains(p.Change, "link_mode") {
+			continue
+		}
+
+		changed, err := j.with(p.changes)
+		if err != nil {
+			return err
+		}
+		p.Caution = restartCaution(before, changed.Conf, j.onProxmox(before))
+	}
+
+	return nil
+}
