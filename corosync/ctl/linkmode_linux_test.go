@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -56,7 +57,7 @@ func TestRealLinkMode(t *testing.T) {
 
 	for k, n := range l.Nodes() {
 		must(n.Corosync().Stop())
-		others := []*lab.Node{l.Nodes()[(k+1)%3], l.Nodes()[(k+2)%3]}
+		others := slices.Delete(slices.Clone(l.Nodes()), k, k+1)
 		must(l.WaitMembers(ctx, others...))
 		_, err = others[0].Run(ctx, "sh", "-c", "corosync-quorumtool -s | grep 'Quorate: *Yes'")
 		must(err)
