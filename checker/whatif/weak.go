@@ -23,6 +23,8 @@ type WeakPoint struct {
 	harm   float64 // of two weak points of the same name the greater one is worse
 	cases  int     // number of failures that it stands for
 	layout bool    // it concerns nodes, sites and links, not timers
+
+	failures []string // the names of the failures that Name stands for, if it groups some
 }
 
 // longFreeze is the name of the weak point that a failure stops the cluster for longer than HA should wait.
@@ -57,6 +59,8 @@ func (s *Setting) TimerRisk(f *Failure) (weak *WeakPoint, fences bool) {
 			return w, true
 		case w.Name == longFreeze && f.Impact >= Freeze:
 			return w, s.Timers.Freeze.Duration() > proxmox.SafeFreeze
+		case w.Name == lint.CodeDeviceSync && f.Impact >= Freeze: // It takes a QDevice that is slow to answer.
+			return w, false
 		case f.Impact == Failover && s.LinkDeath != nil && w.Name == linkDeathName(s.LinkDeath.Link):
 			return w, false
 		}
@@ -109,6 +113,9 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	for _, same := range Alike(failures) {
 		f := same[0]
 		w := WeakPoint{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: f.Text, harm: float64(f.Impact), cases: len(same), layout: true}
+		for _, x := range same {
+			w.failures = append(w.failures, x.Name)
+		}
 		switch {
 		case f.Doubt == DoubtFailing && f.Impact < Stopped:
 			if !hasWeak(out, failingLink) {

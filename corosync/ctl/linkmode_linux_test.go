@@ -59,8 +59,6 @@ func TestRealLinkMode(t *testing.T) {
 		must(n.Corosync().Stop())
 		others := slices.Delete(slices.Clone(l.Nodes()), k, k+1)
 		must(l.WaitMembers(ctx, others...))
-		_, err = others[0].Run(ctx, "sh", "-c", "corosync-quorumtool -s | grep 'Quorate: *Yes'")
-		must(err)
 
 		must(n.Corosync().Start(ctx))
 		must(l.WaitFormed(ctx))

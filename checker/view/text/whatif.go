@@ -129,6 +129,9 @@ func (a *answerWriter) cluster() {
 	for _, fact := range a.clusterFacts(a.State) {
 		a.Wrap(fact.label, labels, fact.text)
 	}
+	if comparison := a.Comparison(); comparison != "" && a.isPlan() {
+		a.Wrap("effect", labels, comparison)
+	}
 }
 
 // clusterFacts returns the changes, the layout and the assumptions. state describes the state that failures start from.
@@ -219,6 +222,14 @@ func (a *answerWriter) head(i int) string {
 
 // figures writes a table that compares the settings.
 func (a *answerWriter) figures() {
+	a.Line("")
+	a.Table(Figures(a.Report))
+}
+
+// Figures returns the table that compares the settings of an answer. Its first row is the head. A name that begins with a
+// space belongs to the last one above it that does not.
+func Figures(r *whatif.Report) [][]string {
+	a := &answerWriter{Report: r}
 	all, head := []*whatif.Setting{}, []string{""}
 	for i := range a.Settings {
 		all, head = append(all, &a.Settings[i]), append(head, a.head(i))
@@ -237,9 +248,7 @@ func (a *answerWriter) figures() {
 			rows[k+1] = append(rows[k+1], f.text)
 		}
 	}
-	rows = slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row[1:], "") == "" })
-	a.Line("")
-	a.Table(rows)
+	return slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row[1:], "") == "" })
 }
 
 // figure is one row of the table for one setting.

@@ -1,7 +1,11 @@
 package web
 
 import (
+	"context"
+	"html"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -10,12 +14,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 var headlineMark = regexp.MustCompile(`<div class="answer">\s*<span class="(\w+)">`)
 
 func TestWhatIf(t *testing.T) {
 	rep := checkertest.Report(time.Now(), checkertest.Healthy, 4, 1)
+	rep.Standing.Reserves = holding(rep)
 	h := New(Config{
 		Report: func() *checker.Report { return rep }, History: history.New(""),
 		WhatIf: whatIf(rep, 1), Preflight: refuse, Token: func() time.Duration { return 3 * time.Second },
@@ -23,12 +31,12 @@ func TestWhatIf(t *testing.T) {
 	for query, want := range map[string][]string{
 		"":                             {"<h1>CHANGE. The cluster has weak points.</h1>", "<b>site a</b>: NO QUORUM", "<b>a QDevice at a separate site</b>: fixes", `href="whatif?fail=site&#43;b"`},
 		"fail=site+b":                  {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 are fenced.", "CHANGE. The cluster has weak points."},
-		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings, 16 guests go down.", "With the changed settings, 8 guests go down, and HA"},
-		"token=8000":                   {"Effective token timeout", "8.25 s", "no failure more or less harmful", "the cluster waits 18.1 s in place of", "quorumwatch plan --set totem.token=8000"},
-		"device=192.0.2.9":             {"less harmful, and none more.", `class="changed"`, "<b>better:</b>", "now none"},
-		"fail=node+a1":                 {"4 guests go down, and HA tries to start 3 elsewhere.", `href="preflight?stop=a1"`, "now 3000"},
-		"fail=node+a1&token=15000":     {"; but a failure stops the cluster for", "<b>worse:</b>"},
-		"fail=node+a1&token=30000":     {"; BUT a failure stops the cluster for", "<b>long freeze</b> (new)", "those of the other nodes follow if these are fenced"},
+		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings: 16 guests go down, and none restarts.", "With the changed settings: 8 guests go down; HA"},
+		"token=8000":                   {`<td class="changed">8.25 s`, "The change neither adds nor fixes a weak point.", `<td class="changed">20.1 s`, "quorumwatch plan --set totem.token=8000"},
+		"device=192.0.2.9":             {"The change fixes: site a, site b", `class="changed"`, "now none"},
+		"fail=node+a1":                 {"4 guests go down; HA manages 3 of them.", `href="preflight?stop=a1"`, "now 3000"},
+		"fail=node+a1&token=15000":     {"But a failure stops the cluster for", "The change adds a weak point: long freeze."},
+		"fail=node+a1&token=30000":     {"nodes that keep quorum may be fenced, too", "<b>long freeze</b> (new)", "but see the weak point <b>long freeze</b>"},
 		"token=%3Cscript%3E":           {"&lt;script&gt;&#34; is not a number"},
 		"token=5":                      {"choose longer timers"},
 		"fail=site+nowhere":            {"CHANGE. The cluster has weak points."},
@@ -56,5 +64,116 @@ func TestWhatIf(t *testing.T) {
 
 	if !strings.Contains(get(t, h, "/"), `href="./whatif"`) {
 		t.Error("the first page has no link to the questions")
+	}
+}
+
+// holding returns a reserve that holds for each next failure that needs one.
+func holding(rep *checker.Report) (all []checker.Reserve) {
+	for _, f := range rep.Standing.Next {
+		if checker.NeedsReserve(&f) {
+			all = append(all, checker.Reserve{Kind: f.Kind, Name: f.Name, Holds: checker.Yes, Guests: f.Now.Managed})
+		}
+	}
+
+	return all
+}
+
+var tag = regexp.MustCompile(`<[^>]*>`)
+
+// wordsOf returns the words of a page or a text, with one space between them.
+func wordsOf(page string) string {
+	return strings.Join(strings.Fields(html.UnescapeString(tag.ReplaceAllString(page, " "))), " ")
+}
+
+// TestWhatIfAgreesWithPlan: the page has the comparison, the figures and the weak points of plan, and counts nothing itself.
+func TestWhatIfAgreesWithPlan(t *testing.T) {
+	for name, c := range map[string]struct {
+		sites         string // of each node
+		device, query string
+		want          []string
+		mark          view.Mark // of the loss of a node
+	}{
+		"a token of 10 s with a QDevice": {"aabb", "192.0.2.9", "token=10000", []string{
+			"change adds a weak point: qdevice-sync", "nodes may be fenced", "freeze after a failure 11.2 s 26.6 s",
+		}, view.Warning},
+		"a QDevice for five nodes": {"aabbc", "", "device=192.0.2.9", []string{
+			"change adds a weak point: qdevice-odd", "remove the device", "votes 5, 3 needed 9, 5 needed",
+		}, view.Fine},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var names []string
+			sites := map[string]string{}
+			for i, site := range strings.Split(c.sites, "") {
+				names = append(names, site+strconv.Itoa(i%2+1))
+				sites[names[i]] = site
+			}
+			cluster, err := whatif.NewCluster(names, sites, 2, "")
+			if err == nil {
+				cluster, err = cluster.With(whatif.Changes{Device: c.device})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			var plan strings.Builder
+			judge := func(_ context.Context, change whatif.Changes) (*whatif.Report, error) {
+				r, err := whatif.Judge(whatif.Input{Cluster: cluster, Changes: []whatif.Changes{change}, Failures: true, Propose: true})
+				if err != nil {
+					return nil, err
+				}
+				return r, text.WhatIf(&plan, r, 100, false)
+			}
+			rep := checkertest.Report(time.Now(), checkertest.Healthy, len(names), 2)
+			rep.Standing = nil
+			h := New(Config{Report: renewed(rep), History: history.New(""), WhatIf: judge})
+
+			page := wordsOf(get(t, h, "/part/whatif?"+c.query))
+			for _, want := range c.want {
+				if !strings.Contains(page, want) || !strings.Contains(wordsOf(plan.String()), want) {
+					t.Errorf("the page or plan lacks %q:\n%s\n%s", want, page, &plan)
+				}
+			}
+			if own := regexp.MustCompile(`harmful|better:|worse:|cluster waits`).FindString(page); own != "" {
+				t.Errorf("the page says %q", own)
+			}
+			if got := headlineMark.FindStringSubmatch(get(t, h, "/whatif?fail=node+a1&"+c.query)); got[1] != string(c.mark) {
+				t.Errorf("the loss of a node has the mark %s, want %s", got[1], c.mark)
+			}
+		})
+	}
+}
+
+// TestWhatIfReserve: a failure that keeps quorum is green only if its guests are known to run again.
+func TestWhatIfReserve(t *testing.T) {
+	for name, c := range map[string]struct {
+		reserve     checker.Reserve
+		mark        view.Mark
+		title, says string
+	}{
+		"holds": {checker.Reserve{Holds: checker.Yes}, view.Fine, "GOOD. The cluster", "guests go down"},
+		"fits nowhere": {
+			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "but not for all guests", "vm:104 fits nowhere else",
+		},
+		"not examined": {
+			checker.Reserve{Unexamined: []placement.Reason{placement.NoMemory}}, view.Unknown, "It is unknown whether", "Not checked: ",
+		},
+	} {
+		rep := checkertest.Cluster{Nodes: 6, Sites: 3, Links: 2}.Report(time.Now(), checkertest.Healthy)
+		c.reserve.Kind, c.reserve.Name = whatif.ElementSite, "site a"
+		others := slices.DeleteFunc(holding(rep), func(r checker.Reserve) bool { return r.Name == c.reserve.Name })
+		rep.Standing.Reserves = append([]checker.Reserve{c.reserve}, others...)
+		h := New(Config{Report: renewed(rep), History: history.New(""), WhatIf: whatIf(rep, 2)})
+
+		for query, mark := range map[string]view.Mark{"": c.mark, "fail=site+a": c.mark, "fail=site+a&token=4000": c.mark, "fail=site+b": view.Fine} {
+			page := get(t, h, "/part/whatif?"+query)
+			if got := headlineMark.FindStringSubmatch(page); got[1] != string(mark) {
+				t.Errorf("%s, %q: the mark is %s, want %s", name, query, got[1], mark)
+			}
+
+			answer, _, _ := strings.Cut(strings.ReplaceAll(wordsOf(page), "changed cluster", "cluster"), "Compare with other settings")
+			if !strings.Contains(answer, c.title) || query != "" && !strings.Contains(answer, c.says) {
+				t.Errorf("%s, %q: want %q and %q: %s", name, query, c.title, c.says, answer)
+			}
+		}
 	}
 }
