@@ -15,6 +15,9 @@ func GuestsAfter(r *checker.Report, some []checker.NextFailure) (text string, ma
 
 	var sentences []string
 	for _, row := range nextFailures(&part) {
+		if row.Guests != "" && row.Note != "" && len(some) > 1 { // One of them costs the most.
+			row.Guests = "Up to " + row.Guests
+		}
 		sentences = append(sentences, row.Guests, row.Reserve)
 	}
 

@@ -48,8 +48,8 @@ cluster, the worst first (docs/clusters.md).
 With --line it prints one line unless the cluster is Safe, and ends within 0.3 s. The login banner
 uses that (docs/monitors.md).
 
-Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown or an error, such as a
-mistake in the configuration. Of several clusters the worst counts, in the order 2, 1, 3, 0.`,
+Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown or an error, such as
+a mistake in the configuration. Of several clusters the worst counts, in the order 2, 1, 3, 0.`,
 		Example: `  quorumwatch status
   quorumwatch status --agent pve1 --agent pve7 --agent-token file:/etc/quorumwatch/pve.token
   quorumwatch status --line

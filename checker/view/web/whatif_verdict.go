@@ -18,7 +18,7 @@ type planVerdict struct {
 
 	Mark    view.Mark
 	Title   string
-	Reserve *lowReserve // nil if the guests have what they need after each failure
+	Reserve *lowReserve // nil if each reserve holds, or the failure is the selected one
 	Command string      // gives the same answer
 }
 
@@ -58,6 +58,10 @@ func (q question) Verdict() *planVerdict {
 		v.Mark, v.Title = view.Critical, "BAD. "+isWeak+", and no tested change helps."
 	default:
 		v.Mark, v.Title = view.Unknown, "UNKNOWN. "+subject+" cannot be judged."
+	}
+
+	if v.Reserve != nil && v.Reserve.Name == q.Fail { // The page begins with it.
+		v.Reserve = nil
 	}
 
 	return v
