@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -61,7 +62,7 @@ func LowReserve(f *Facts) string {
 		case accepted, !r.Hindered():
 		case r.Outage.Reason == placement.NoCeph: // The headline does not say that this may fail.
 		case r.Outage.Reason != "":
-			return "storage " + r.Outage.Name + " needs " + r.Name
+			return "storage " + r.Outage.Name + " needs " + cmp.Or(r.Outage.Node, r.Name)
 		case r.Stranded > 0:
 			return format.Count(r.Stranded, "guest") + " of " + r.Name + format.Plural(r.Stranded, " fits", " fit") + " nowhere else"
 		}

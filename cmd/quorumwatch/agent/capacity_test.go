@@ -94,7 +94,9 @@ func TestReserve(t *testing.T) {
 				said += fmt.Sprintf("\n%s %s: %s", f.Severity, f.Code, f.Title)
 			}
 
-			if all := r.Standing.Reserves; len(all) == 0 || all[0].Holds != holds || r.Standing.State != checker.Safe || len(r.Incidents) > 0 {
+			// A low reserve opens no incident. Only the failing replication does.
+			incidents := min(int(files["a1"].failures.Load()), 1)
+			if all := r.Standing.Reserves; len(all) == 0 || all[0].Holds != holds || r.Standing.State != checker.Safe || len(r.Incidents) != incidents {
 				c.t.Fatalf("%s with reserves %+v and incidents %v:\n%s", r.Standing.State, all, r.Incidents, said)
 			}
 			for _, text := range texts {

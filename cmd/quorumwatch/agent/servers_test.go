@@ -132,7 +132,7 @@ func TestServers(t *testing.T) {
 		},
 		{
 			name: "a node", storage: nfs, onA1: true,
-			want: []string{doubt, "storage nas needs", "1 guest on the other nodes hangs: storage nas needs a1"},
+			want: []string{doubt, "storage nas needs a1\n", "1 guest on the other nodes hangs: storage nas needs a1"},
 		},
 		{
 			name: "a guest", storage: nfs, macs: map[string]string{nasAddress: guestMAC},
