@@ -105,8 +105,14 @@ func TestPreflightOnRecordedLayouts(t *testing.T) {
 					t.Errorf("%s: %q broke the links %v, and the answer is: %s", layout, pull, recording[k].Broken, text)
 				}
 
+				const guests = "the guests on a1 may lose their network"
+				told := strings.Contains(text, guests)
+				if told != (i.Guests || i.GuestsBeside) {
+					t.Errorf("%s: link %d is on %+v, and the answer is: %s", layout, link, i, text)
+				}
+
 				for _, node := range []uint32{2, 3} {
-					if other, words := w.ask(node, q); other.Verdict != answer.Verdict || other.Reason != answer.Reason {
+					if other, words := w.ask(node, q); other.Verdict != answer.Verdict || other.Reason != answer.Reason || strings.Contains(words, guests) != told {
 						t.Errorf("%s: a1 says %s, and node %d %s", layout, text, node, words)
 					}
 				}
