@@ -281,7 +281,7 @@ func (c *Cluster) layouts(balances ...candidate) []candidate {
 		}
 		out = append(out, device)
 	}
-	if c.Quorum.Device != nil && c.DeviceSite != "" {
+	if c.Quorum.Device != nil && c.deviceInside() {
 		out = append(out, deviceApart)
 	}
 	if len(c.Links) == 1 {

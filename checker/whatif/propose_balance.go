@@ -31,7 +31,7 @@ func (c *Cluster) balances(fixed []string) (out []candidate) {
 	switch {
 	case c.Quorum.Device == nil:
 		device = c.newDevice()
-	case c.DeviceSite != "":
+	case c.deviceInside():
 		device = deviceApart
 	}
 

@@ -225,12 +225,12 @@ func (m machine) checksSettings(file string) {
 		m.run("rm", c.file)
 	}
 
-	// The manual passes a TLS key to the hub as a credential.
-	m.run("sh", "-ec", `cd /etc/systemd/system; mkdir quorumwatch-hub.service.d
+	// The manual passes a TLS key to the hub as a credential. systemd needs a shared /run for that, as on a real machine.
+	m.run("sh", "-ec", `mount --make-shared /run; cd /etc/systemd/system; mkdir quorumwatch-hub.service.d
 		openssl req -x509 -newkey ed25519 -nodes -subj /CN=hub -keyout - -out - > /etc/hub.pem
 		printf '[Service]\nLoadCredential=key.pem:/etc/hub.pem\n' > quorumwatch-hub.service.d/test.conf
 		key=/run/credentials/quorumwatch-hub.service/key.pem; echo "OPTIONS=--tls-cert $key --tls-key $key" > "$0"
-		systemctl daemon-reload; systemctl restart quorumwatch-hub`, options)
+		systemctl daemon-reload; systemctl restart quorumwatch-hub; sleep 1; systemctl is-active quorumwatch-hub`, options)
 	if said := m.install(file); strings.Contains(said, "WARNING") {
 		m.Errorf("a hub with a credential:\n%s", said)
 	}

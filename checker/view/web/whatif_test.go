@@ -154,6 +154,13 @@ func TestWhatIfReserve(t *testing.T) {
 		"fits nowhere": {
 			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "but not for all guests", "vm:104 fits nowhere else",
 		},
+		"a storage fails too": {
+			checker.Reserve{Holds: checker.No, Hanging: 3}, view.Warning, "but not for all guests", "3 guests on the other nodes hang",
+		},
+		"a storage somewhere": {
+			checker.Reserve{Unexamined: []placement.Reason{placement.Unplaced}, Unplaced: []string{"nas"}},
+			view.Unknown, "It is unknown whether", "where storage nas is",
+		},
 		"not examined": {
 			checker.Reserve{Unexamined: []placement.Reason{placement.NoMemory}}, view.Unknown, "It is unknown whether", "Not checked: ",
 		},
