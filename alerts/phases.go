@@ -100,7 +100,7 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 
 	n := Notification{Reason: Worse, Severity: checker.Critical, Phase: o.Phase, Outage: o}
 	lost, lasts := l.untoldLoss(now, r, e)
-	present := about.Muted == "" && o.Phase.Bad() && !endedLastLink(about)
+	present := about.Muted == "" && o.Phase.Bad() && !outdated(r, e, about)
 	untold := present && l.phaseUntold(now, o, e, about.Forced()) && !repeatsStall(r, e, about)
 
 	switch {
@@ -131,16 +131,23 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 	return n, true
 }
 
-// endedLastLink reports whether an incident is about a last link whose danger has passed. A page about it would be late.
-func endedLastLink(i *checker.Incident) bool {
-	return i.Kind == incident.KindHALink && !incident.Pressing(i.Instruction)
+// outdated reports whether a page about an incident would come after its repair, and tell nothing that still holds.
+func outdated(r *checker.Report, e Entry, i *checker.Incident) bool {
+	warned := e.Phase.Bad() && !e.Over && r.Outage.Phase <= incident.PhaseSplit && !r.Decided()
+
+	return !incident.Pressing(i.Instruction) && (warned || i.Kind == incident.KindHALink)
 }
 
 // restartUntold reports whether HA has started the guests of fenced nodes since the last message about their outage.
 func (l *ledger) restartUntold(o *incident.Outage, e Entry) bool {
 	awaited := e.Phase != incident.NoPhase && e.Phase != incident.PhaseRestarted && !e.Over
 
-	return awaited && l.config.SendResolved && !l.wary && o.Restarted.After(l.toldAt(e))
+	told := e.At
+	if e.By != l.node {
+		told = told.Add(policy.RestartsApart)
+	}
+
+	return awaited && l.config.SendResolved && !l.wary && o.Restarted.After(told)
 }
 
 // phaseUntold reports whether a bad phase is newer than the last message.
@@ -229,10 +236,10 @@ func (l *ledger) clearUntold(r *checker.Report, e Entry) bool {
 	}
 
 	// A slow receiver may have accepted this node's last message only since.
-	outdated := e.By == l.node || e.At.Before(o.At)
+	stale := e.By == l.node || e.At.Before(o.At)
 	i := openIncident(r, o.About)
 
-	return outdated && i != nil && (len(i.Alarm.Summary) > 0 || outlivesAlarm(r, i)) && !besideUrgentLine(r, i)
+	return stale && i != nil && (len(i.Alarm.Summary) > 0 || outlivesAlarm(r, i)) && !besideUrgentLine(r, i)
 }
 
 // outlivesAlarm reports whether a queue or loss is still urgent after the end of its alarm. A quiet update then takes the

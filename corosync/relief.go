@@ -17,6 +17,9 @@ type Relief struct {
 
 	// Set are the edits of the step that the daemon runs with.
 	Set []Edit
+
+	// Before is the token timeout without them.
+	Before time.Duration
 }
 
 // Active reports whether somebody has taken the step on this daemon.
@@ -50,7 +53,7 @@ func (c *Config) Relief(running Map) (r Relief) {
 		note(Edit{"totem.token", fixedToken})
 	}
 
-	r.Apply = c.reliefEdits(before)
+	r.Apply, r.Before = c.reliefEdits(before), c.paramsOf(before).Timeouts().Token
 	for _, e := range slices.Backward(slices.Concat(r.Set, r.Apply)) {
 		if undo := (Edit{e.Key, before[e.Key].Text}); !slices.Contains(r.Undo, undo) {
 			r.Undo = append(r.Undo, undo)

@@ -25,7 +25,8 @@ type Reset struct {
 	Names     []string  `json:"names,omitempty"`     // of up to 20 of them
 	Restarted []Restart `json:"restarted,omitempty"` // guests that HA has started on other nodes since
 
-	// GuestsUnknown says that this node could not see the guests before the node went down. Guests is 0 then.
+	// GuestsUnknown says that this node could not see the guests before the node went down. Guests has only those of HA
+	// then, once this node can read them.
 	GuestsUnknown bool `json:"guests_unknown,omitempty"`
 
 	// Observed says that the node has reported the countdown itself, or has answered during it. Otherwise it may have been off.

@@ -17,7 +17,7 @@ import (
 func relieve(s *scene) {
 	set := []corosync.Edit{{Key: "totem.miss_count_const", Value: "1"}}
 	change(s, func(in *checker.Input) {
-		in.Cluster.Relief = corosync.Relief{Apply: set, Set: set, Undo: []corosync.Edit{{Key: "totem.miss_count_const"}}}
+		in.Cluster.Relief = corosync.Relief{Apply: set, Set: set, Undo: []corosync.Edit{{Key: "totem.miss_count_const"}}, Before: s.token}
 	})
 }
 

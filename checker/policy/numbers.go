@@ -174,6 +174,10 @@ const (
 	// watchdogs within 10 s of each other.
 	FencesTogether = 15 * time.Second
 
+	// RestartsApart is how much later than the sender of a message another node may see that guests run again. Derived: three
+	// rounds of pvestatd and of the agent's readings.
+	RestartsApart = 30 * time.Second
+
 	// OutlastsAfter is how long a fault must be seen after another node has closed its alert, to open it again. Derived: an
 	// agent that was paused needs up to 10 s to read everything anew.
 	OutlastsAfter = 12 * time.Second

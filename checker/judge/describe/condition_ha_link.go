@@ -91,7 +91,12 @@ func lastLinkClear(f *facts.Facts) []format.Text {
 		return nil
 	}
 
-	return []format.Text{format.TextOf("the danger of a fence is over"), quorumClause(f)}
+	over := format.TextOf("the danger of a fence is over")
+	if off := HALapse(f); !off.IsZero() {
+		over = format.Textf("%s: %s", over, off)
+	}
+
+	return []format.Text{over, quorumClause(f)}
 }
 
 // LastLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.

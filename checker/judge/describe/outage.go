@@ -127,9 +127,13 @@ func fenceClause(f *facts.Facts, fences []incident.Reset) format.Text {
 // uncountedClause names the fenced nodes whose guests are missing in guestsClause, if there are any.
 func uncountedClause(f *facts.Facts, fences []incident.Reset) format.Text {
 	var nodes []checker.NodeRef
+	guests := "guests"
 	for _, r := range fences {
 		if node := (checker.NodeRef{ID: r.Node, Name: r.Name}); r.GuestsUnknown && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
+		}
+		if r.GuestsUnknown && r.Guests > 0 {
+			guests = "other guests"
 		}
 	}
 	if len(nodes) == 0 {
@@ -138,7 +142,7 @@ func uncountedClause(f *facts.Facts, fences []incident.Reset) format.Text {
 
 	slices.SortFunc(nodes, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
 
-	return format.Textf("it is unknown which guests ran on %s", checker.ListNodes(nodes))
+	return format.Textf("it is unknown which %s ran on %s", guests, checker.ListNodes(nodes))
 }
 
 func guestsClause(f *facts.Facts, fences []incident.Reset) format.Text {

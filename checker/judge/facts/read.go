@@ -106,7 +106,7 @@ func readInput(in *checker.Input, started time.Time) *Facts {
 		In:        in,
 		Instant:   Instant{Now: in.Now, Started: started},
 		roster:    rosterOf(&in.Cluster),
-		Timing:    timingOf(in.Cluster.Timeouts, in.CutAfter),
+		Timing:    timingOf(&in.Cluster, in.CutAfter),
 		Voting:    in.Cluster.Quorum,
 		Clustered: in.Status.Daemon != corosync.DaemonNone,
 		Views:     ViewsByNode(in.Views),

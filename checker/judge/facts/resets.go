@@ -2,8 +2,6 @@ package facts
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -12,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file follows each countdown to its end: a renewal, or the reset and what HA does about it.
+// This file follows each countdown to its end: a renewal, or the reset.
 
 // ResetState is a countdown that an open incident has. It is stored, so that a node records its own reset after its
 // boot.
@@ -31,14 +29,6 @@ type ResetState struct {
 	// Delayed is when HA last could not start guests, or has last started one of them.
 	Delayed time.Time `json:",omitzero"`
 }
-
-type downGuest struct {
-	ID      int
-	Managed bool `json:",omitempty"` // by HA
-}
-
-// service is an HA service with the name of its guest.
-type service struct{ SID, Name string }
 
 const (
 	// recoveredWithin is how long after a reset, or after the return of the quorum, HA is expected to start the node's
@@ -189,42 +179,6 @@ func partOfRepair(recorded, present proxmox.FenceCause) bool {
 	return false
 }
 
-// listGuests records the guests and the HA services that run on the node.
-func listGuests(f *Facts, r *ResetState) {
-	s := &f.In.Proxmox
-	names := f.guests[r.Name]
-	r.Guests, r.GuestsUnknown = len(names), len(names) == 0 && !s.Known(proxmox.PartGuests)
-	r.Names = names[:min(len(names), maxNames)]
-	r.Services, r.Down = nil, nil
-	if len(names) == 0 {
-		return
-	}
-
-	for k := range s.Guests {
-		g := &s.Guests[k]
-		if g.Node != r.Name || !g.MayRun() {
-			continue
-		}
-		v := serviceOf(f, g.SID())
-		managed := v != nil && v.Node == r.Name && v.Countable()
-		if managed {
-			r.Services = append(r.Services, service{v.SID, guestName(g)})
-		}
-		if slices.Contains(names, guestName(g)) {
-			r.Down = append(r.Down, downGuest{g.ID, managed})
-		}
-	}
-}
-
-// serviceOf returns the HA service with that id, or nil.
-func serviceOf(f *Facts, sid string) *proxmox.Service {
-	all := f.In.Proxmox.Services
-	if i := slices.IndexFunc(all, func(v proxmox.Service) bool { return v.SID == sid }); i >= 0 {
-		return &all[i]
-	}
-	return nil
-}
-
 // witness is what a node itself says at present: this node, or a peer in a current bulletin.
 type witness struct {
 	Speaks  bool
@@ -285,84 +239,10 @@ func followReset(f *Facts, r *ResetState) {
 		if haIsHeldUp(f) && (r.Delayed.IsZero() || r.awaitsHA(f)) {
 			r.Delayed = f.Now
 		}
+		inferGuests(f, r)
 		followServices(f, r, n)
 		followGuests(f, r)
 	}
-}
-
-// followGuests records the guests of a node that went down as they are seen running again. A node that has not returned
-// has only its last report.
-func followGuests(f *Facts, r *ResetState) {
-	if len(r.Down) == 0 {
-		return
-	}
-
-	down := make(map[int]bool, len(r.Down))
-	for _, g := range r.Down {
-		down[g.ID] = true
-	}
-	for k := range f.In.Proxmox.Guests {
-		g := &f.In.Proxmox.Guests[k]
-		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || r.Back) {
-			r.Again = append(slices.Clip(r.Again), incident.Restart{Guest: guestName(g), Node: g.Node})
-			down[g.ID], r.Delayed = false, f.Now
-		}
-	}
-	r.Down = slices.DeleteFunc(slices.Clone(r.Down), func(g downGuest) bool { return !down[g.ID] })
-
-	r.Awaited = len(r.awaited(f))
-}
-
-// awaitsHA reports whether HA still has time to start the guests of a node that went down.
-func (r *ResetState) awaitsHA(f *Facts) bool {
-	return f.Ago(instants.Later(instants.Later(r.At, r.Since), r.Delayed)) < recoveredWithin
-}
-
-// awaited returns the services that are down since the reset, and that HA is expected to start.
-func (r *ResetState) awaited(f *Facts) (ids []string) {
-	if !r.WentDown() || !r.awaitsHA(f) {
-		return nil
-	}
-
-	for _, g := range r.Down {
-		if g.Managed {
-			ids = append(ids, strconv.Itoa(g.ID))
-		}
-	}
-
-	return ids
-}
-
-// haIsHeldUp reports whether HA can start no guest now, as far as this node sees: there is no quorum or no settled ring, or
-// a new manager waits for the lock of the old one.
-func haIsHeldUp(f *Facts) bool {
-	awaitsLock := func(w HAWait) bool { return w.Fault == incident.HAManager && w.Lasted >= DoubtedAfter && !w.Stuck }
-
-	return !f.Daemon.Quorate() || f.Ring.Unsettled || slices.ContainsFunc(f.Health.Waits, awaitsLock)
-}
-
-// AwaitedGuests counts the guests that went down with their node, and that HA has yet to start. The manager's status also has
-// those of a fence that this agent has not seen.
-func AwaitedGuests(f *Facts) int {
-	var ids []string
-	for k := range f.Resets {
-		ids = append(ids, f.Resets[k].awaited(f)...)
-	}
-	for _, w := range f.Health.Waits {
-		if w.Urgent && (w.Fault == incident.HAFence || w.Fault == incident.HARecovery) {
-			_, id, _ := strings.Cut(w.Guest, ":")
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-
-	return len(slices.Compact(ids))
-}
-
-// hasQuorum reports whether a node is known to have quorum, without which it starts no guest: this node has it, and
-// shares /etc/pve with that one.
-func hasQuorum(f *Facts, name string) bool {
-	return quorateNow(f, f.Local.Name) == checker.Yes && CanWriteClusterFS(f, name)
 }
 
 // Silenced reports whether a fence explains why the node is silent: it is due, or has happened and the node is not back.
@@ -418,23 +298,6 @@ func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
 // over reports whether the time of the reset has passed.
 func (n *nodeFence) over(now time.Time) bool {
 	return n.out.Reset.Known() && now.After(n.out.Reset.Latest)
-}
-
-// followServices records the services of a node that went down as HA starts them on other nodes.
-func followServices(f *Facts, r *ResetState, n *nodeFence) {
-	back := n != nil && n.in.LRM.State == proxmox.LRMActive && n.in.LRM.Stamp.After(instants.Later(r.At, r.Since).Add(clockSlack))
-
-	var rest []service
-	for _, s := range r.Services {
-		switch v := serviceOf(f, s.SID); {
-		case v != nil && v.Node != r.Name && v.Countable() && !v.Fenced():
-			r.Restarted = append(slices.Clip(r.Restarted), incident.Restart{Guest: s.Name, Node: v.Node})
-		case v != nil && back && !v.Fenced(): // the node has started it itself
-		default:
-			rest = append(rest, s)
-		}
-	}
-	r.Services = rest
 }
 
 // Countdowns returns the evidence for the incidents.

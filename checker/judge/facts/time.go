@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -41,12 +42,20 @@ type Timing struct {
 	CutAfter time.Duration
 }
 
-// timingOf returns the effective timeouts, or Corosync's defaults if those are unknown.
-func timingOf(effective totem.Timeouts, cutAfter time.Duration) Timing {
+// timingOf returns the effective timeouts, or Corosync's defaults if those are unknown. The long token of the emergency step
+// does not delay a cut: a link that was down a moment ago would count as a spare again.
+func timingOf(c *topology.Cluster, cutAfter time.Duration) Timing {
+	effective := c.Timeouts
 	if effective.Token <= 0 {
 		effective = totem.Params{}.Timeouts()
 	}
-	return Timing{Timers: effective, Token: effective.Token, CutAfter: policy.CutAfter(effective.Token, cutAfter)}
+
+	usual := effective.Token
+	if c.Relief.Active() {
+		usual = min(usual, c.Relief.Before)
+	}
+
+	return Timing{Timers: effective, Token: effective.Token, CutAfter: policy.CutAfter(usual, cutAfter)}
 }
 
 // Share returns that share of the token timeout.

@@ -41,6 +41,11 @@ func TestGuestsWaitForHA(t *testing.T) {
 				w.SetNetwork(nil)
 				w.lines(10*time.Second, courses[name].after...)
 
+				w.expectStatus("At risk")
+				if len(courses[name].after) == 0 {
+					w.expectStatus("8 guests are down, and HA has yet to restart them")
+				}
+
 				for w.guestsDown(1) {
 					for _, node := range allFour {
 						if s := w.Report(node).Standing; s.State < checker.AtRisk && w.guestsDown(node) {
@@ -56,7 +61,7 @@ func TestGuestsWaitForHA(t *testing.T) {
 
 				w.idle(20 * time.Second)
 				sent := w.sentSince(running.Add(-10 * time.Second))
-				if len(sent) != 1 || !strings.Contains(strings.Split(sent[0].Text, "\n")[0], "12 guests run again") {
+				if len(sent) != 1 || !strings.Contains(strings.Split(sent[0].Text, "\n")[0], "guests run again") {
 					t.Errorf("the guests run since %v, and the messages are %v", running, sent)
 				}
 				if s := w.Report(1).Standing; strings.Contains(s.Headline.String(), "wait") {

@@ -72,14 +72,17 @@ func TestEmergencyStep(t *testing.T) {
 
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 		w.lines(40*time.Second, jittery(0.15))
-		w.lines(6*time.Second, jittery(0.15), dead)
+		w.lines(4*time.Second, jittery(0.15), dead)
 		page := w.sent("corosync-cmapctl")
 		if page == nil {
 			t.Fatal("no page has the emergency step")
 		}
 
 		w.paste(page.Text, 1, 2, 3)
-		w.lines(6*time.Second, jittery(0.15), dead)
+		for range 6 {
+			w.idle(time.Second)
+			w.expectStatus("Not safe")
+		}
 		for _, node := range allFour {
 			if advice := w.Report(node).Standing.Advice.String(); !strings.Contains(advice, "At once, on b2, run") {
 				t.Errorf("node %d does not ask for the step on the node that lacks it: %s", node, advice)
@@ -109,7 +112,7 @@ func TestEmergencyStep(t *testing.T) {
 
 		// A cut takes longer with these timers, but its page does not wait for the ring.
 		cut := time.Now()
-		w.lines(14*time.Second, dead, dead)
+		w.lines(5*time.Second, dead, dead)
 		if sent := w.sentSince(cut); len(sent) == 0 || !sent[0].Critical || strings.Contains(sent[0].Text, "too bad") {
 			t.Errorf("the messages about a cut are %v", sent)
 		}
