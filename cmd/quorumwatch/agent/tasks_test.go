@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // TestEveryTask takes an agent with all its tasks through loss and a cut, while a visitor reads. It is short enough for
@@ -39,6 +41,7 @@ func TestEveryTask(t *testing.T) {
 		n.config.OnProxmox, n.config.Host = true, dropping(time.Now())
 		n.config.Host.Space = func() (host.Space, error) { return host.Space{Size: 1 << 36, Free: 1 << 35, ForRoot: 1 << 35}, nil }
 		n.config.Host.Touch = func(string, bool) {}
+		n.config.Ceph = func(context.Context) proxmox.CephData { return proxmox.CephData{} }
 	}, func(w *world) {
 		defer pve().Close()
 		first := w.node(1)
