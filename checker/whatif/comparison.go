@@ -62,7 +62,7 @@ func (r *Report) Comparison() string {
 	}
 	add("adds "+format.Plural(len(added), "a weak point", "weak points"), added)
 	add("worsens", worse)
-	add("fixes", fixed)
+	add("fixes "+format.Plural(len(fixed), "a weak point", "weak points"), fixed)
 
 	if len(clauses) == 0 {
 		return "the change neither adds nor fixes a weak point"

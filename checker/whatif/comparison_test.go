@@ -15,9 +15,9 @@ func TestComparison(t *testing.T) {
 	}{
 		{nil, nil, "neither adds nor fixes a weak point"},
 		{[]WeakPoint{both}, []WeakPoint{both}, "neither adds nor fixes a weak point"},
-		{[]WeakPoint{both}, []WeakPoint{one}, "fixes: site b"},
+		{[]WeakPoint{both}, []WeakPoint{one}, "fixes a weak point: site b"},
 		{[]WeakPoint{one}, []WeakPoint{both}, "adds a weak point: any site"},
-		{[]WeakPoint{both}, []WeakPoint{freeze(50)}, "adds a weak point: long freeze; it fixes: any site"},
+		{[]WeakPoint{both}, []WeakPoint{freeze(50)}, "adds a weak point: long freeze; it fixes a weak point: any site"},
 		{[]WeakPoint{freeze(50)}, []WeakPoint{freeze(70)}, "worsens: long freeze"},
 		{[]WeakPoint{one}, []WeakPoint{sites("site a", SplitBrain, "site a")}, "worsens: site a"},
 	} {

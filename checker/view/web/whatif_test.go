@@ -33,7 +33,7 @@ func TestWhatIf(t *testing.T) {
 		"fail=site+b":                  {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 are fenced.", "CHANGE. The cluster has weak points."},
 		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings: 16 guests go down, and none restarts.", "With the changed settings: 8 guests go down; HA"},
 		"token=8000":                   {`<td class="changed">8.25 s`, "The change neither adds nor fixes a weak point.", `<td class="changed">20.1 s`, "quorumwatch plan --set totem.token=8000"},
-		"device=192.0.2.9":             {"The change fixes: site a, site b", `class="changed"`, "now none"},
+		"device=192.0.2.9":             {"The change fixes weak points: site a, site b", `class="changed"`, "now none"},
 		"fail=node+a1":                 {"4 guests go down; HA manages 3 of them.", `href="preflight?stop=a1"`, "now 3000"},
 		"fail=node+a1&token=15000":     {"But a failure stops the cluster for", "The change adds a weak point: long freeze."},
 		"fail=node+a1&token=30000":     {"nodes that keep quorum may be fenced, too", "<b>long freeze</b> (new)", "but see the weak point <b>long freeze</b>"},
