@@ -116,6 +116,8 @@ func TestExamplesRun(t *testing.T) {
 			switch {
 			case i > 0 && e.words[i-1] == "--agent":
 				e.words[i] = refusing
+			case i > 0 && e.words[i-1] == "--peer":
+				e.words[i] = "pve5=127.0.0.9" // The file has that node, and no probe leaves this machine.
 			case strings.HasPrefix(w, "/"):
 			case strings.HasSuffix(w, ".conf"):
 				_ = os.WriteFile(w, conf, 0o600) // what fails here fails below
