@@ -17,7 +17,7 @@ import (
 
 // TestAdviseOnTwoLossyLinks has a record for which the agents' search prefers the other link, and so loses the token.
 func TestAdviseOnTwoLossyLinks(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	const record = "testdata/two-lossy-links.trace"
 	_, answer, _ := runCommand(t, "advise", record, "--json")

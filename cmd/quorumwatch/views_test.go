@@ -18,6 +18,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scorecard"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -26,27 +27,24 @@ import (
 // TestViewsAgree: from the first message on, all nodes show one setting for a slow fault. Message, status, advise, check
 // and page have the same setting, figure, place and state. Once the setting is applied, no view asks for more.
 func TestViewsAgree(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.NoRace(t)
 
 	const ms, s = time.Millisecond, time.Second
 
 	// Each fault is cured when the agents have judged its line, and goes on until they may ask for more.
-	for name, fault := range map[string]scorecard.Fault{
-		"loss":  {What: scorecard.Loses, Loss: 0.01, Until: 270 * s},
-		"gaps":  {What: scorecard.Silent, Every: 14 * s, For: 2400 * ms, Until: 310 * s},
-		"holds": {What: scorecard.Holds, Every: 12 * s, For: 2700 * ms, Until: 310 * s},
+	for name, f := range map[string]fault.Fault{
+		"loss":  {What: fault.Loses, Loss: 0.01, Until: 270 * s},
+		"gaps":  {What: fault.Silent, Every: 14 * s, For: 2400 * ms, Until: 310 * s},
+		"holds": {What: fault.Holds, Every: 12 * s, For: 2700 * ms, Until: 310 * s},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "loss" {
-				tier.Nightly(t)
-			}
 			t.Parallel()
 
-			fault.Nodes, fault.Link, fault.From = []uint32{3}, scorecard.AllLinks, 15*s
+			f.Nodes, f.Link, f.From = []uint32{3}, fault.AllLinks, 15*s
 			c := scorecard.Case{
 				Name: name, Seed: 1, Kind: scorecard.CuredLoss, Cluster: scenario.Cluster{Sites: []int{3}, Links: 1},
-				Distance: ms, Faults: []scorecard.Fault{fault}, CureAt: fault.Until - 130*s,
+				Distance: ms, Faults: []fault.Fault{f}, CureAt: f.Until - 130*s,
 			}
 
 			w := cureWatch{cureAt: c.CureAt}

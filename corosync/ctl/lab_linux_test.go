@@ -95,7 +95,7 @@ func joined(s corosync.Status) int {
 // TestPushLatency measures on a real Corosync the time between its log line about a new membership and the Status with
 // the members and the votes.
 func TestPushLatency(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	r := newRig(t, ctx)

@@ -49,7 +49,7 @@ func linkDowns(t *testing.T, spec lab.Spec, lasts time.Duration) (downs int) {
 // a round trip. That is longer than the limit on a fast path, and shorter on one of 100 ms.
 func TestSlowPath(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	downs := func(rtt time.Duration) int {
 		return linkDowns(t, lab.Spec{
 			Totem: []lab.Option{{Key: "token_coefficient", Value: "650"}}, Rules: []impair.Rule{{Name: "path", Inside: true, Loss: 0.03, Delay: rtt / 2}},
@@ -63,7 +63,7 @@ func TestSlowPath(t *testing.T) {
 // TestPingIntervalTooLong: knet takes a link down if its ping interval is longer than its timeout.
 func TestPingIntervalTooLong(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	if downs := linkDowns(t, lab.Spec{Link: []lab.Option{{Key: "knet_ping_interval", Value: "3000"}, {Key: "knet_ping_timeout", Value: "1500"}}}, 20*time.Second); downs == 0 {
 		t.Error("no link went down")
 	}

@@ -24,8 +24,6 @@ type Cluster struct {
 	now   time.Time
 	out   []NodeEvent
 
-	earlierRings uint64 // is added to the number of each ring that a daemon shows
-
 	device *device // nil: there is no quorum device
 }
 

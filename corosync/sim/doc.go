@@ -14,7 +14,7 @@
 //   - votequorum decides when the services are synchronized, and when the vote of the quorum device comes or goes, and when
 //     the expected votes are lowered, which all members learn at once. There is no expected_votes_tracking or allow_downscale.
 //   - The quorum device has no master_wins. Heuristics take no time. lms answers as soon as it can, not at its next timer.
-//   - Packets are small, and PMTUD always finds 1397 bytes on a working link. The configuration cannot be reloaded.
+//   - Packets are small, and PMTUD always finds 1397 bytes on a working link.
 //   - The Status of a stopped daemon keeps its last values, marked Stale, as with corosync/ctl; a paused daemon is hanging.
 //   - stats.srp is derived from the events of the model: there is no mcast_retx and no synchronization time.
 package sim

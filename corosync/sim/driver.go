@@ -64,15 +64,6 @@ func (d *Driver) Look(f func(c *Cluster)) {
 	f(d.cluster)
 }
 
-// Replace continues with another cluster of the same nodes, whose Start should be the current time. That stands for a
-// reload of corosync.conf: a Cluster cannot change its timers. As in a reload, running daemons keep their counters.
-func (d *Driver) Replace(c *Cluster) {
-	d.advance(func(old *Cluster) {
-		c.inherit(old)
-		d.cluster = c
-	})
-}
-
 // advance advances the cluster and publishes the changed states.
 func (d *Driver) advance(f func(c *Cluster)) {
 	d.mu.Lock()

@@ -196,7 +196,7 @@ func (n *node) membership(e totem.Event) {
 	if n.qdevice != nil {
 		n.qdevice.membershipChanged()
 	}
-	n.log("notice", "TOTEM", "A new membership (%v) was formed. Members%s%s", n.c.shown(n.ring), listed(" joined:", joined), listed(" left:", left))
+	n.log("notice", "TOTEM", "A new membership (%v) was formed. Members%s%s", n.ring, listed(" joined:", joined), listed(" left:", left))
 	if len(failed) > 0 {
 		n.log("notice", "TOTEM", "Failed to receive the leave message.%s", listed(" failed:", failed))
 	}

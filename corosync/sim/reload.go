@@ -1,44 +1,35 @@
 package sim
 
-import "github.com/quorumwatch/quorumwatch/corosync"
+import (
+	"errors"
+	"fmt"
+	"slices"
 
-// inherit gives the daemons of a new cluster the past of those that still run in an old one.
-func (c *Cluster) inherit(old *Cluster) {
-	// The ring model numbers its rings from the beginning, so the status adds the rings that have been.
-	for _, o := range old.nodes {
-		c.earlierRings = max(c.earlierRings, old.earlierRings+max(o.ring.Seq, firstRing)-firstRing)
+	"github.com/quorumwatch/quorumwatch/corosync"
+)
+
+// Reload gives all daemons the timers, priorities and votes of another corosync.conf, and discards the edits of
+// WriteCmap. Rings, links and faults stay as they are. So does the link mode, which needs a restart of real daemons.
+func (c *Cluster) Reload(conf *corosync.Config) error {
+	votes, _, err := conf.Quorum.Effective()
+	if err != nil {
+		return fmt.Errorf("sim: quorum: %w", err)
 	}
 
+	old := c.cfg.Corosync
+	sameNodes := slices.EqualFunc(conf.Nodes, old.Nodes, func(a, b corosync.Node) bool { return a.ID == b.ID })
+	sameLinks := slices.EqualFunc(conf.Links, old.Links, func(a, b corosync.Link) bool { return a.Number == b.Number })
+	if !sameNodes || !sameLinks || (votes.Device == nil) != (c.device == nil) {
+		return errors.New("a node, a link or the QDevice was added or removed, and that cannot be simulated")
+	}
+
+	c.cfg.Corosync, c.votes, c.fixed = conf, votes, conf.RuntimeAfter()
 	for _, n := range c.nodes {
-		old.with(n.id, func(i int) {
-			if o := old.nodes[i]; o.state == corosync.DaemonRunning && n.state == corosync.DaemonRunning {
-				n.inherit(o)
-			}
-		})
-	}
-}
-
-func (n *node) inherit(old *node) {
-	n.since, n.srp, n.tokenAt = old.since, old.srp, old.tokenAt
-
-	for id, m := range n.members {
-		if before := old.members[id]; before != nil {
-			m.joins = before.joins
-		}
+		n.runtime, n.written = c.fixed, nil
 	}
 
-	for p := range min(len(n.peers), len(old.peers)) {
-		for l := range min(len(n.peers[p]), len(old.peers[p])) {
-			n.peers[p][l].DownCount = old.peers[p][l].DownCount
-		}
-	}
-}
-
-// shown returns the id of a ring as the daemons show it.
-func (c *Cluster) shown(ring corosync.RingID) corosync.RingID {
-	if ring.Seq > 0 {
-		ring.Seq += c.earlierRings
-	}
-
-	return ring
+	ring := c.ringConfig()
+	c.ring.SetTimeouts(ring.Timeouts)
+	c.ring.SetLinks(ring.Links)
+	return nil
 }

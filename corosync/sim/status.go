@@ -18,7 +18,7 @@ func (c *Cluster) Status(node uint32) corosync.Status {
 func (n *node) status() corosync.Status {
 	s := corosync.Status{
 		At: n.c.now, Daemon: n.state, Reason: n.reason, Since: n.since, TokenAt: n.tokenAt,
-		LocalID: n.id, RingID: n.c.shown(n.decidedRing), Members: n.memberList(), Quorum: n.quorumStatus(),
+		LocalID: n.id, RingID: n.decidedRing, Members: n.memberList(), Quorum: n.quorumStatus(),
 		Links: n.linkList(), LinksAt: n.c.now, SRP: n.srp, Runtime: n.runtime,
 		Ended: n.state == corosync.DaemonStopped && n.stoppedCleanly, LogSince: n.c.cfg.Start, Software: n.c.cfg.Software,
 		Device: n.qdevice.status(),

@@ -172,6 +172,15 @@ func (r *Ring) SetTimeouts(t Timeouts) {
 	r.t = timingOf(&r.cfg)
 }
 
+// SetLinks changes the timers and priorities of all links, whose number must stay.
+func (r *Ring) SetLinks(links []Link) {
+	r.cfg.Links, r.knet = links, knetParamsOf(links)
+	for i := range r.procs {
+		r.procs[i].linksDue = r.now
+		r.chooseAll(i)
+	}
+}
+
 func timingOf(cfg *Config) timing {
 	t := cfg.Timeouts
 	return timing{

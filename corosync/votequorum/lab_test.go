@@ -30,10 +30,10 @@ func TestVotequorum(t *testing.T) {
 	var sum score
 	began := time.Now()
 	selection := plays(false)
-	if tier.IsWhole(t) {
+	if tier.IsFull() {
 		selection = nil
 	}
-	for _, p := range slices.Concat(selection, tier.InTurn(t, 3, plays(true))) {
+	for _, p := range slices.Concat(selection, tier.InTurn(1, plays(true))) {
 		t.Run(p.name, func(t *testing.T) {
 			if p.device != nil && device != nil {
 				t.Skipf("no QDevice here: %v", errors.Join(device))

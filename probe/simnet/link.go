@@ -32,6 +32,14 @@ type Link struct {
 	Flow func(from, to uint16) bool
 }
 
+// ForFlow returns what the link does to the small datagrams between two ports. The result has only Delay, Jitter, Loss and Down.
+func (l Link) ForFlow(from, to uint16) Link {
+	if l.Flow != nil && !l.Flow(from, to) {
+		l.Loss, l.Down = 0, false
+	}
+	return Link{Delay: l.Queue + l.Delay, Jitter: l.Jitter, Loss: l.Loss + l.Overflow, Down: l.Down}
+}
+
 // Bursts is a Gilbert-Elliott loss process: a link is good or bad, and can change state with each datagram.
 type Bursts struct {
 	Enter float64 // probability of changing from good to bad

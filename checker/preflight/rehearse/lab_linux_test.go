@@ -41,9 +41,9 @@ func TestRealRehearsal(t *testing.T) {
 	}
 }
 
-// TestRealRehearsals is the series behind ../DESIGN.md. Each of its lines takes six minutes, so a night has one.
+// TestRealRehearsals is the series behind ../DESIGN.md. Each of its lines takes six minutes.
 func TestRealRehearsals(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 
 	cluster := newWorld(t, buildProgram(t), line{})
 
@@ -54,7 +54,7 @@ func TestRealRehearsals(t *testing.T) {
 		}
 	}
 
-	for _, bottleneck := range tier.InTurn(t, 1, lines) {
+	for _, bottleneck := range lines {
 		t.Run(bottleneck.String(), func(t *testing.T) {
 			w := *cluster
 			w.t = t
@@ -120,7 +120,7 @@ func rehearseAndMigrate(w *world, bottleneck line) {
 // would see it. The line is so slow that the data in flight wait for longer than the token timeout. On the faster lines
 // of the series, a token loss is a matter of chance.
 func TestRealOverload(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 
 	w := newWorld(t, buildProgram(t), line{mbits: 2, queue: 10 * time.Second})
 
@@ -153,7 +153,7 @@ func TestRealSeparateNetworks(t *testing.T) {
 
 // TestRealStops ends rehearsals in each way while another node sends, and counts what still reaches the target.
 func TestRealStops(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 
 	w := newWorld(t, buildProgram(t), line{mbits: 24, queue: 200 * time.Millisecond})
 

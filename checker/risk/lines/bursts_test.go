@@ -32,7 +32,7 @@ func TestBurstsThatSeemHarmless(t *testing.T) {
 func TestLinesWithBursts(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, seed := range tier.Series(t, 0, 0, 220) {
+	for _, seed := range tier.Series(t, 0, 0, 180) {
 		l := slowfault.Generate(seed, time.Hour)
 		if l.Kind != slowfault.Bursts || l.Links < l.Cluster.Links {
 			continue

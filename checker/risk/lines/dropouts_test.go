@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // TestDropouts: gaps of some seconds belong to a line only while they recur on all its links. Surveys run during each of them.
@@ -31,7 +32,7 @@ func TestDropouts(t *testing.T) {
 		end := first + time.Duration(x.count)*apart
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: x.links}, Links: 1, Lasts: end + x.after}
 
-		analysisAt := analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
+		analysisAt := analysesOf(t, l, func(at time.Duration) (s simnet.Link) {
 			if at >= first && at < end && (at-first)%apart < x.length {
 				s.Loss = 1
 			}
@@ -62,8 +63,8 @@ func TestLongStalls(t *testing.T) {
 	for length, belongs := range map[time.Duration]bool{4 * time.Second: true, 5500 * time.Millisecond: false, 8 * time.Second: false} {
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 3 * apart}
 
-		s := analysesOf(t, l, func(at time.Duration) slowfault.State {
-			return slowfault.State{Delay: max(0, length-(at+apart/2)%apart)}
+		s := analysesOf(t, l, func(at time.Duration) simnet.Link {
+			return simnet.Link{Delay: max(0, length-(at+apart/2)%apart)}
 		})(l.Lasts)
 
 		switch {

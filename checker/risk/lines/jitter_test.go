@@ -29,7 +29,7 @@ func TestLossBesideJitter(t *testing.T) {
 	steps := []lossStep{{2 * time.Minute, 0.02}, {4 * time.Minute, 0.06}, {6 * time.Minute, 0.12}}
 	c := readCluster(t, scenario.Cluster{Sites: []int{2, 2}, Links: 2})
 
-	for _, seed := range tier.NewSeries(t, 2, 10, 100) {
+	for _, seed := range tier.NewSeries(t, 2, 2, 100) {
 		for _, jitter := range []time.Duration{0, 60 * time.Millisecond, 110 * time.Millisecond, 140 * time.Millisecond, 250 * time.Millisecond} {
 			record := jitteryRecord(c, seed, jitter, steps, 8*time.Minute)
 			if at, got, want := worstFigure(record, c, steps); !near(got, want) {

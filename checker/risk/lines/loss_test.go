@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // TestLossOutlastsBackup: a line keeps its figure while a queue is full, and afterwards.
@@ -14,9 +14,9 @@ func TestLossOutlastsBackup(t *testing.T) {
 	tier.NoRace(t)
 
 	l := twoLossyLinks(1, 0.002)
-	analysisAt := analysesOf(t, l, func(at time.Duration) slowfault.State {
+	analysisAt := analysesOf(t, l, func(at time.Duration) simnet.Link {
 		if at > 4*time.Minute && at < 9*time.Minute {
-			return slowfault.State{Loss: 0.01, Delay: 150 * time.Millisecond}
+			return simnet.Link{Loss: 0.01, Delay: 150 * time.Millisecond}
 		}
 		return l.At(at)
 	})

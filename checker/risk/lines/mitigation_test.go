@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -40,8 +41,8 @@ func TestOneMitigationIsEnough(t *testing.T) {
 
 // regularInterruptions returns a line that loses or holds its packets at even distances, and has its loss in between.
 func regularInterruptions(l slowfault.Line, holds bool) pathState {
-	return func(p trace.Path, at time.Duration) (slowfault.State, bool) {
-		s := slowfault.State{Loss: l.Loss}
+	return func(p trace.Path, at time.Duration) (simnet.Link, bool) {
+		s := simnet.Link{Loss: l.Loss}
 
 		switch left := l.Length - (at+l.Every/2)%l.Every; {
 		case left > 0 && holds:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 //go:embed testdata/named.yaml
@@ -24,7 +25,7 @@ type writtenLine struct {
 var writtenLines = sync.OnceValue(func() []writtenLine { return scenario.MustReadCases[writtenLine](namedText) })
 
 // namedLine returns a line of testdata/named.yaml, and its state at each time.
-func namedLine(t *testing.T, name string) (slowfault.Line, func(time.Duration) slowfault.State) {
+func namedLine(t *testing.T, name string) (slowfault.Line, func(time.Duration) simnet.Link) {
 	t.Helper()
 
 	k := slices.IndexFunc(writtenLines(), func(w writtenLine) bool { return w.Name == name })
@@ -44,13 +45,13 @@ func namedLine(t *testing.T, name string) (slowfault.Line, func(time.Duration) s
 		edges[k] = sum
 	}
 
-	return w.Line, func(at time.Duration) slowfault.State {
+	return w.Line, func(at time.Duration) simnet.Link {
 		switch next, _ := slices.BinarySearch(edges, at+1); {
 		case next%2 == 0:
-			return slowfault.State{}
+			return simnet.Link{}
 		case w.Line.Kind == slowfault.Jitter:
-			return slowfault.State{Delay: edges[next] - at}
+			return simnet.Link{Delay: edges[next] - at}
 		}
-		return slowfault.State{Loss: 1}
+		return simnet.Link{Loss: 1}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // TestOutagesAtAnyPhase: nine forecasts in ten hold the model's own rate for gaps and stalls that are just long enough to
@@ -24,7 +25,7 @@ func TestOutagesAtAnyPhase(t *testing.T) {
 	for _, seed := range seeds {
 		o := generateOutage(seed)
 
-		recurring := func(at time.Duration) slowfault.State { return o.stateAt((at + time.Minute) % every) }
+		recurring := func(at time.Duration) simnet.Link { return o.stateAt((at + time.Minute) % every) }
 		said := analysesOf(t, o.line, recurring)(o.line.Lasts).Line.TokenLoss
 		truth := o.chanceOfTokenLoss(t) / every.Hours()
 
@@ -49,7 +50,7 @@ func TestJitterIsNoDistance(t *testing.T) {
 	}}
 
 	rateWith := func(slight time.Duration) float64 {
-		analysisAt := analysesOf(t, o.line, func(at time.Duration) slowfault.State {
+		analysisAt := analysesOf(t, o.line, func(at time.Duration) simnet.Link {
 			s := o.stateAt((at + time.Minute) % (3 * time.Minute))
 			if at%(3*time.Second) > 2500*time.Millisecond {
 				s.Delay += slight
@@ -85,20 +86,20 @@ func generateOutage(seed uint64) oneOutage {
 	return oneOutage{line: l}
 }
 
-func (o oneOutage) stateAt(at time.Duration) slowfault.State {
+func (o oneOutage) stateAt(at time.Duration) simnet.Link {
 	switch left := o.begin + o.line.Length - at; {
 	case at < o.begin || left <= 0:
-		return slowfault.State{}
+		return simnet.Link{}
 	case o.line.Kind == slowfault.Jitter:
-		return slowfault.State{Delay: left}
+		return simnet.Link{Delay: left}
 	}
-	return slowfault.State{Loss: 1}
+	return simnet.Link{Loss: 1}
 }
 
 func (o oneOutage) Deliver(p totem.Packet) (time.Duration, bool) {
 	path := o.cluster.Path(p.From, p.To, p.Link)
 
-	var s slowfault.State
+	var s simnet.Link
 	if o.line.Has(path.From, path.To, path.Link) {
 		s = o.stateAt(p.At)
 	}

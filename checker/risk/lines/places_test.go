@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -17,10 +18,10 @@ func TestTwoPlaces(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	type fault func(at time.Duration) slowfault.State
+	type fault func(at time.Duration) simnet.Link
 
 	losingWhile := func(share float64, active func(time.Duration) bool) fault {
-		return func(at time.Duration) (s slowfault.State) {
+		return func(at time.Duration) (s simnet.Link) {
 			if active(at) {
 				s.Loss = share
 			}
@@ -31,8 +32,8 @@ func TestTwoPlaces(t *testing.T) {
 	early := losingWhile(0.02, func(at time.Duration) bool { return at < 3*time.Minute })
 	late := losingWhile(0.02, func(at time.Duration) bool { return at >= 3*time.Minute })
 	gaps := losingWhile(1, func(at time.Duration) bool { return at%(90*time.Second) > 89*time.Second })
-	stalls := func(at time.Duration) slowfault.State {
-		return slowfault.State{Delay: max(0, 200*time.Millisecond-at%(7*time.Second))}
+	stalls := func(at time.Duration) simnet.Link {
+		return simnet.Link{Delay: max(0, 200*time.Millisecond-at%(7*time.Second))}
 	}
 
 	want := []incident.Path{incident.PathOf(1, 3, 0), incident.PathOf(2, 3, 0)}
@@ -42,7 +43,7 @@ func TestTwoPlaces(t *testing.T) {
 		"loss beside stalls": {1: stalls, 3: late},
 		"gaps beside stalls": {1: stalls, 3: gaps},
 	} {
-		both := func(p trace.Path, now time.Duration) (sum slowfault.State, impaired bool) {
+		both := func(p trace.Path, now time.Duration) (sum simnet.Link, impaired bool) {
 			for _, node := range []uint32{p.From, p.To} {
 				if f := at[node]; f != nil {
 					sum.Loss, sum.Delay = sum.Loss+f(now).Loss, sum.Delay+f(now).Delay

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -58,7 +59,7 @@ func TestManyInterruptionsHideNone(t *testing.T) {
 
 	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: 30 * time.Minute}
 
-	analysisAt := analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
+	analysisAt := analysesOf(t, l, func(at time.Duration) (s simnet.Link) {
 		switch {
 		case at < 10*time.Minute && at%(2*time.Minute) < 600*time.Millisecond:
 			s.Loss = 1
@@ -130,7 +131,7 @@ func TestPastHidesNoChange(t *testing.T) {
 	l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Lasts: end + 40*time.Minute}
 
 	withGapsFrom := func(from time.Duration) func(time.Duration) *incident.LossAnalysis {
-		return analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
+		return analysesOf(t, l, func(at time.Duration) (s simnet.Link) {
 			switch {
 			case at >= from && at < end && at%time.Minute < 600*time.Millisecond:
 				s.Loss = 1
@@ -157,12 +158,12 @@ func TestPastHidesNoChange(t *testing.T) {
 }
 
 // analysesOf records the paths of a line, and returns a function that analyzes the record up to a time.
-func analysesOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slowfault.State, down ...trace.Path) func(time.Duration) *incident.LossAnalysis {
+func analysesOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) simnet.Link, down ...trace.Path) func(time.Duration) *incident.LossAnalysis {
 	t.Helper()
 
-	onLine := func(p trace.Path, at time.Duration) (slowfault.State, bool) {
+	onLine := func(p trace.Path, at time.Duration) (simnet.Link, bool) {
 		if !l.Has(p.From, p.To, p.Link) {
-			return slowfault.State{}, false
+			return simnet.Link{}, false
 		}
 		return stateAt(at), true
 	}
@@ -171,7 +172,7 @@ func analysesOf(t *testing.T, l slowfault.Line, stateAt func(time.Duration) slow
 }
 
 // A pathState returns the loss and the delay of a path at a given time. It returns false for a sound path.
-type pathState func(trace.Path, time.Duration) (slowfault.State, bool)
+type pathState func(trace.Path, time.Duration) (simnet.Link, bool)
 
 // analysesOfPaths is analysesOf for paths that differ from each other.
 func analysesOfPaths(t *testing.T, l slowfault.Line, stateAt pathState, down []trace.Path) func(time.Duration) *incident.LossAnalysis {

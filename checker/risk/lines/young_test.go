@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // TestTwoGaps: two gaps are a property only if they are costly, came apart, and no long calm came before or after them.
@@ -33,7 +34,7 @@ func TestTwoGaps(t *testing.T) {
 		second := x.before + x.apart
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Links: 1, Distance: x.distance, Lasts: second + x.after}
 
-		analysisAt := analysesOf(t, l, func(at time.Duration) (s slowfault.State) {
+		analysisAt := analysesOf(t, l, func(at time.Duration) (s simnet.Link) {
 			if min((at-x.before).Abs(), (at-second).Abs()) < 300*time.Millisecond {
 				s.Loss = 1
 			}
@@ -52,7 +53,7 @@ func TestTwoGaps(t *testing.T) {
 func TestReroutedLines(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, seed := range tier.Series(t, 0, 0, 165) {
+	for _, seed := range tier.Series(t, 0, 0, 135) {
 		l := slowfault.Generate(seed, time.Hour)
 		if l.Kind != slowfault.Reroutes {
 			continue

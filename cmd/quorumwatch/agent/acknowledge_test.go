@@ -11,7 +11,7 @@ import (
 
 // TestFurtherPortEndsAcknowledgement: all faulty ports share one incident, which has no reminders.
 func TestFurtherPortEndsAcknowledgement(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.NoRace(t)
 
 	backup := machine.Recorded(t, "backup")
@@ -30,14 +30,13 @@ func TestFurtherPortEndsAcknowledgement(t *testing.T) {
 			hosts := replaying(backup[0])
 			inWorld(t, oneRoom, hosts.prepare, func(w *world) {
 				restart := func(meanwhile func()) {
-					for _, n := range w.nodes {
-						n.stop()
-						<-n.ended
+					for _, n := range w.Nodes {
+						n.StopAgent()
+						n.AwaitAgent()
 					}
 					meanwhile()
-					for _, n := range w.nodes {
-						n.rebuild()
-						w.start(n)
+					for _, n := range w.Nodes {
+						n.StartAgent()
 					}
 				}
 				expect := func(acknowledged bool) {
@@ -51,7 +50,7 @@ func TestFurtherPortEndsAcknowledgement(t *testing.T) {
 
 				hosts.show(1, backup.After(t, "pull eno2"))
 				w.Sleep(10*time.Minute + 15*time.Second)
-				if err := w.node(2).Acknowledge("host/port", "ticket-1"); err != nil {
+				if err := w.agent(2).Acknowledge("host/port", "ticket-1"); err != nil {
 					w.t.Fatal(err)
 				}
 				w.Sleep(3 * time.Second)

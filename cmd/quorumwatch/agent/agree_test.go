@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -29,7 +30,7 @@ func (w *world) readCluster() whatif.Cluster {
 
 // cutFor cuts some nodes off for a while.
 func (w *world) cutFor(nodes []uint32, d time.Duration) {
-	w.SetNetwork([]scenario.Fault{w.layout.Isolate(nodes)})
+	w.SetNetwork([]scenario.Failure{w.layout.Isolate(nodes)})
 	w.Sleep(d)
 	w.SetNetwork(nil)
 }
@@ -57,13 +58,13 @@ func TestLostDeviceWithoutSites(t *testing.T) {
 
 	c := scenario.Cluster{Sites: []int{4}, Links: 2, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
 
-	inWorld(t, c, func(n *node) { n.config.Settings.Sites = nil }, func(w *world) {
+	inWorld(t, c, func(n *simulation.Node) { n.Config.Settings.Sites = nil }, func(w *world) {
 		w.Sleep(10 * time.Second)
 		if s := w.Report(1).Standing; s.State != checker.Safe || len(s.SinglePoints) > 0 || w.mayStop(1).Verdict >= preflight.No {
 			t.Fatalf("healthy: %s: %s; %v", s.Word(), s.Reason, s.SinglePoints)
 		}
 
-		w.SetNetwork([]scenario.Fault{{NoDevice: []uint32{1, 2, 3, 4}}})
+		w.SetNetwork([]scenario.Failure{w.layout.CutDevice([]uint32{1, 2, 3, 4})})
 		w.Sleep(15 * time.Second)
 
 		if s := w.Report(1).Standing; s.State != checker.AtRisk || s.Ground != checker.ReasonDevice {
@@ -81,8 +82,8 @@ func TestExampleIsWhatChanged(t *testing.T) {
 
 	c := scenario.Cluster{Sites: []int{3}, Links: 1, Device: &scenario.Device{Algorithm: "lms", TieBreaker: "lowest"}}
 
-	inWorld(t, c, func(*node) {}, func(w *world) {
-		w.SetNetwork([]scenario.Fault{{NoDevice: []uint32{1, 2, 3}}})
+	inWorld(t, c, nil, func(w *world) {
+		w.SetNetwork([]scenario.Failure{w.layout.CutDevice([]uint32{1, 2, 3})})
 		w.Sleep(15 * time.Second)
 
 		s := w.Report(1).Standing
@@ -108,11 +109,11 @@ func TestOneOutage(t *testing.T) {
 		length := time.Duration(20+rand.New(rand.NewPCG(seed, 0)).IntN(30)) * time.Second
 
 		t.Run(fmt.Sprint(length), func(t *testing.T) {
-			inWorld(t, c, func(n *node) { n.config.NoWatchdog = true }, func(w *world) {
+			inWorld(t, c, func(n *simulation.Node) { n.Config.NoWatchdog = true }, func(w *world) {
 				w.Sleep(80 * time.Second)
 				w.expectNoResets(w.Report(1))
 
-				w.SetNetwork([]scenario.Fault{c.Isolate([]uint32{3})})
+				w.SetNetwork([]scenario.Failure{c.Isolate([]uint32{3})})
 				w.Sleep(length)
 				w.expectNoResets(w.Report(3))
 				if answer := w.mayStop(1); answer.Verdict != preflight.No {
@@ -159,7 +160,7 @@ func (w *world) expectNoResets(r *checker.Report) {
 func TestRepairedCutsLeaveNothing(t *testing.T) {
 	tier.Long(t)
 
-	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, nil, func(w *world) {
 		for range 2 {
 			w.cutFor([]uint32{3}, 20*time.Second)
 			w.Sleep(100 * time.Second)
@@ -178,9 +179,9 @@ func TestRepairedCutsLeaveNothing(t *testing.T) {
 func TestFaultThatReturns(t *testing.T) {
 	tier.Nightly(t)
 
-	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, nil, func(w *world) {
 		for range 2 {
-			w.SetNetwork([]scenario.Fault{w.layout.Between([]uint32{3}, []uint32{1, 2}, scenario.AllLinks, 0.2)})
+			w.SetNetwork([]scenario.Failure{w.layout.Between([]uint32{3}, []uint32{1, 2}, scenario.AllLinks, 0.2)})
 			w.Sleep(20 * time.Second)
 			w.SetNetwork(nil)
 			w.Sleep(100 * time.Second)

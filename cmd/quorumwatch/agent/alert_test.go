@@ -124,7 +124,7 @@ func (other) String() string { return "webhook other" }
 
 // TestNoMessage: planned work notifies no one.
 func TestNoMessage(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	stop := func(n *node) {
 		n.stop()

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
@@ -52,9 +54,9 @@ func TestCablingAndCeph(t *testing.T) {
 		return out, nil
 	}
 
-	prepare := func(n *node) {
-		n.config.Host = host
-		n.config.Proxmox = withMonitors{conf: "[mon.a1]\n[mon.a2]\n[mon.b1]\n"}
+	prepare := func(n *simulation.Node) {
+		n.Config.Host = host
+		n.Config.Proxmox = withMonitors{conf: "[mon.a1]\n[mon.a2]\n[mon.b1]\n"}
 	}
 	inWorld(t, layout, prepare, func(w *world) {
 		w.Sleep(10 * time.Second)
@@ -68,7 +70,7 @@ func TestCablingAndCeph(t *testing.T) {
 		}
 
 		// Without b1 Corosync can spare another node, and Ceph cannot.
-		w.Stop(scenario.Stoppage{What: scenario.CorosyncStopped, Node: 3})
+		w.Stop(scenario.Stoppage{What: fault.CorosyncStopped, Node: 3})
 		w.Sleep(20 * time.Second)
 
 		s = w.Report(4).Standing

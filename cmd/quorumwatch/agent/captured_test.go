@@ -22,6 +22,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // captured returns the files of a run of real Proxmox VE software.
@@ -85,7 +86,7 @@ func TestCapturedRuns(t *testing.T) {
 			}
 
 			files := captured(t, run)
-			inHAWorld(t, c, 4*interval, func(w haWorld, pve *scenario.PVE) {
+			inHAWorld(t, c, 4*interval, func(w *world, pve *pvesim.Cluster) {
 				result := scenario.Replay(w, pve, c, scenario.Capture{Truth: files["truth.txt"], Journal: files["journal.log"]})
 				t.Log("\n" + strings.Join(result.Story, "\n"))
 				for _, v := range result.Violations {

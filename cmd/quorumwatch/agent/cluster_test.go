@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,12 +46,6 @@ type cluster struct {
 	random *rand.Rand
 
 	weather func(d direction) simnet.Link // additional behaviour of the paths; nil: none
-
-	// management is the network of Proxmox VE's own addresses. With nil, nothing answers there.
-	management func(from uint32, to netip.Addr) simulation.ManagementPath
-
-	// daemonJitter is by how many nanoseconds the time varies that Corosync needs for a packet.
-	daemonJitter atomic.Int64
 }
 
 // direction is one way of a path between two nodes.
@@ -130,7 +123,7 @@ func newClusterOf(t *testing.T, text string) *cluster {
 
 	random := rand.New(rand.NewPCG(3, 4))
 	simulated, err := simulation.New(simulation.Config{
-		Conf: text, ConfFile: "corosync.conf", Seed: 1, Management: c.managementPath,
+		Conf: text, ConfFile: "corosync.conf", Seed: 1,
 		Path:    func(from, to uint32, link int, _ time.Duration) simnet.Link { return c.link(direction{from, to, link}) },
 		Daemons: sim.Config{Software: "3.1.10-pve3", Traffic: time.Second, Seed: random.Uint64(), Path: c.daemonPath(random)},
 	})
@@ -148,9 +141,8 @@ func newClusterOf(t *testing.T, text string) *cluster {
 // daemonPath returns the network of the daemons. It draws its numbers in the order with which the named cases were found.
 func (c *cluster) daemonPath(random *rand.Rand) sim.Path {
 	return func(from, to uint32, link int, _ time.Time) (time.Duration, bool) {
-		l := simulation.ForCorosync(c.link(direction{from, to, link}))
-		jitter := l.Jitter + time.Duration(c.daemonJitter.Load())
-		return l.Delay + time.Duration(random.Float64()*float64(jitter)), !l.Down && (l.Loss == 0 || random.Float64() >= l.Loss)
+		l := c.link(direction{from, to, link}).ForFlow(corosyncPort, corosyncPort)
+		return l.Delay + time.Duration(random.Float64()*float64(l.Jitter)), !l.Down && (l.Loss == 0 || random.Float64() >= l.Loss)
 	}
 }
 
@@ -192,15 +184,6 @@ func (c *cluster) setWeather(weather func(d direction) simnet.Link) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.weather = weather
-}
-
-func (c *cluster) managementPath(from uint32, to netip.Addr) simulation.ManagementPath {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.management == nil {
-		return simulation.ManagementPath{}
-	}
-	return c.management(from, to)
 }
 
 func (c *cluster) isDead(d direction) bool {

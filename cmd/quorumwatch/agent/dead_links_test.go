@@ -12,7 +12,7 @@ import (
 
 // Link 0 dies, and link 1 loses packets before it dies, too. No message has been sent about link 0 by then.
 func TestMessagesNameTheLinkThatDiedFirst(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for name, tt := range map[string]struct {
 		armed []uint32

@@ -12,13 +12,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // refusing is an inbox that refuses the messages of some nodes.
 type refusing struct {
-	inbox
+	alerts.Notifier
+	node  uint32
 	nodes *sync.Map
 }
 
@@ -26,7 +28,7 @@ func (r refusing) Notify(ctx context.Context, n alerts.Notification) (string, er
 	if _, refused := r.nodes.Load(r.node); refused {
 		return "", errors.New("answered 401 Unauthorized")
 	}
-	return r.inbox.Notify(ctx, n)
+	return r.Notifier.Notify(ctx, n)
 }
 
 // inRefusedWorld runs body with three nodes, of which the receiver refuses some.
@@ -36,10 +38,10 @@ func inRefusedWorld(t *testing.T, nodes []uint32, body func(*world)) {
 		refused.Store(node, true)
 	}
 
-	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *node) {
-		receiver := &n.config.Settings.Receivers[0]
-		receiver.Notifier = refusing{receiver.Notifier.(inbox), &refused}
-		n.config.Settings.Interval = 2 * interval
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *simulation.Node) {
+		receiver := &n.Config.Settings.Receivers[0]
+		receiver.Notifier = refusing{receiver.Notifier, n.ID, &refused}
+		n.Config.Settings.Interval = 2 * interval
 	}, body)
 }
 
@@ -58,7 +60,7 @@ func (w *world) expectLapse(text string, want bool, nodes ...uint32) {
 const failedLine = "The last message to webhook inbox has failed"
 
 func (w *world) cutOffBriefly(node uint32) {
-	w.SetNetwork([]scenario.Fault{w.layout.Isolate([]uint32{node})})
+	w.SetNetwork([]scenario.Failure{w.layout.Isolate([]uint32{node})})
 	w.Sleep(20 * time.Second)
 	w.SetNetwork(nil)
 	w.Sleep(4 * time.Minute)
@@ -79,7 +81,7 @@ func TestFailedDeliveryStays(t *testing.T) {
 			w.forgetLedgers(node)
 		}
 		for _, node := range []uint32{1, 2, 3} {
-			w.startAgent(node)
+			w.StartAgent(node)
 		}
 		w.Sleep(30 * time.Second)
 		w.expectLapse(failedLine, true, 1, 2, 3)
@@ -87,18 +89,18 @@ func TestFailedDeliveryStays(t *testing.T) {
 			t.Errorf("%v with the severity %v", r.Standing.State, r.Severity)
 		}
 
-		w.node(2).Tested("another receiver", "")
+		w.agent(2).Tested("another receiver", "")
 		w.Sleep(3 * time.Second)
 		w.expectLapse(failedLine, true, 1, 2, 3)
 
-		w.node(2).Tested("webhook inbox", "")
+		w.agent(2).Tested("webhook inbox", "")
 		w.Sleep(3 * time.Second)
 		w.expectLapse(failedLine, false, 1, 2, 3)
 
 		// That success does not hide a later failure.
-		w.node(3).Tested("webhook inbox", "failed: timeout")
+		w.agent(3).Tested("webhook inbox", "failed: timeout")
 		w.stopAgent(1)
-		w.startAgent(1)
+		w.StartAgent(1)
 		w.Sleep(30 * time.Second)
 		w.expectLapse(failedLine, false, 1, 2)
 		w.expectLapse(failedLine, true, 3)
@@ -111,7 +113,7 @@ func TestDeliveredByAnotherNode(t *testing.T) {
 
 	inRefusedWorld(t, []uint32{1}, func(w *world) {
 		w.cutOffBriefly(3)
-		if failed := w.node(1).FailedCalls(); failed == 0 || len(w.Messages()) == 0 {
+		if failed := w.agent(1).FailedCalls(); failed == 0 || len(w.Messages()) == 0 {
 			t.Fatalf("%d calls have failed, and the receiver has %v", failed, w.Messages())
 		}
 		w.expectLapse(failedLine, false, 1, 2, 3)
@@ -123,17 +125,17 @@ func TestNoReceiver(t *testing.T) {
 	const line = "has no receiver"
 
 	var receivers []alerts.Config
-	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *node) {
-		receivers = n.config.Settings.Receivers
-		n.config.Settings.Receivers, n.config.Settings.WantsReceiver = nil, true
-		n.config.Cabling = &checker.Cabling{}
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *simulation.Node) {
+		receivers = n.Config.Settings.Receivers
+		n.Config.Settings.Receivers, n.Config.Settings.WantsReceiver = nil, true
+		n.Config.Cabling = &checker.Cabling{}
 	}, func(w *world) {
 		w.expectLapse(line, true, 1, 2, 3)
 		w.expectHeadline(1, "Safe. The cluster survives", whatif.Good)
 
-		s := w.node(3).Settings()
+		s := w.agent(3).Settings()
 		s.Receivers = receivers
-		w.node(3).Reload(s)
+		w.agent(3).Reload(s)
 		w.Sleep(time.Second)
 		w.expectLapse(line, false, 3)
 		w.expectLapse(line, true, 1, 2)

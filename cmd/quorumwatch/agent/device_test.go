@@ -375,6 +375,8 @@ func TestPoweroffIsNoDeviceFault(t *testing.T) {
 
 // A corosync-qdevice that ends is told, also on a node whose agent was stopped for another reason.
 func TestStoppedQdeviceBesideStoppedAgent(t *testing.T) {
+	tier.Nightly(t)
+
 	for name, tt := range map[string]struct {
 		before, wait time.Duration // from the stop of the agent to that of the daemon; from then to the incident
 		restarts     bool

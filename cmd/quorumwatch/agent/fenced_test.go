@@ -1,9 +1,7 @@
 package agent_test
 
 import (
-	"errors"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,8 +10,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/corosync/sim"
-	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -22,18 +18,16 @@ import (
 // TestRecordSurvivesFence lets a bad line fence a node. All nodes then lose what they had not written, and stay off for
 // longer than they had run.
 func TestRecordSurvivesFence(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
-		for _, n := range w.nodes {
-			n.stop()
-			<-n.ended
-			n.config.Trace.Dir = filepath.Join(n.config.StateDir, "traces")
-			w.Boot(n.id)
+		for _, n := range w.Nodes {
+			n.Config.Trace.Dir = filepath.Join(n.Config.StateDir, "traces")
+			n.StartAgent()
 		}
 
 		w.lines(80*time.Second, jittery(0.06))
-		if stored, _ := filepath.Glob(filepath.Join(w.node(1).config.Trace.Dir, "*")); len(stored) > 0 {
+		if stored, _ := filepath.Glob(filepath.Join(w.Node(1).Config.Trace.Dir, "*")); len(stored) > 0 {
 			t.Errorf("a line that has cost no token has written %v", stored)
 		}
 
@@ -68,16 +62,9 @@ func TestRecordSurvivesFence(t *testing.T) {
 
 // awaitFence returns the first node that its watchdog resets.
 func (w badLineWorld) awaitFence() (node uint32, at time.Time) {
-	for end := time.Now().Add(5 * time.Minute); time.Now().Before(end); w.pass(250 * time.Millisecond) {
-		w.driver.Look(func(c *sim.Cluster) {
-			for _, n := range allFour {
-				w.pve.Delivered(n, c.Delivered(n))
-			}
-		})
-
-		reset := w.pve.Step(time.Now(), func(node uint32) (scenario.Daemon, bool) { return w.Daemon(node), false })
-		if len(reset) > 0 {
-			return reset[0], time.Now()
+	for end := time.Now().Add(5 * time.Minute); time.Now().Before(end); w.Sleep(250 * time.Millisecond) {
+		if fenced := w.StepHA(); len(fenced) > 0 {
+			return fenced[0].ID, time.Now()
 		}
 	}
 
@@ -85,33 +72,22 @@ func (w badLineWorld) awaitFence() (node uint32, at time.Time) {
 	return 0, time.Time{}
 }
 
-// resetAll ends all nodes for some time. They start with the files that they had before their agents were told to end.
+// resetAll switches all nodes off for some time, and repairs the links.
 func (w badLineWorld) resetAll(away time.Duration) {
-	disks := w.t.TempDir()
-	for name, n := range w.nodes {
-		if err := os.CopyFS(filepath.Join(disks, name), os.DirFS(n.config.StateDir)); err != nil {
-			w.t.Fatal(err)
-		}
-		n.Mute()
-		w.Stop(scenario.Stoppage{What: scenario.Power, Node: n.id})
+	for _, n := range w.Nodes {
+		n.PowerOff()
 	}
 
-	w.pass(away)
-	w.setWeather(nil)
-
-	for name, n := range w.nodes {
-		if err := errors.Join(<-n.ended, os.RemoveAll(n.config.StateDir), os.Rename(filepath.Join(disks, name), n.config.StateDir)); err != nil {
-			w.t.Fatal(err)
-		}
-		w.pve.Restart(n.id)
-		w.Boot(n.id)
-		w.Start(scenario.Stoppage{What: scenario.CorosyncStopped, Node: n.id})
+	w.Sleep(away)
+	w.Repair()
+	for _, n := range w.Nodes {
+		n.Boot()
 	}
 }
 
 func (w badLineWorld) traceAt(node uint32, query string) *trace.Trace {
 	answer := httptest.NewRecorder()
-	w.node(node).Handler().ServeHTTP(answer, httptest.NewRequestWithContext(w.t.Context(), "GET", "/api/v1/trace"+query, nil))
+	w.agent(node).Handler().ServeHTTP(answer, httptest.NewRequestWithContext(w.t.Context(), "GET", "/api/v1/trace"+query, nil))
 
 	record, err := trace.Decode(answer.Body)
 	if err != nil {

@@ -7,16 +7,17 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // TestGuestsWaitForHA fences all nodes. They boot, and stay apart for a while. HA then starts their guests when the old locks
 // have expired.
 func TestGuestsWaitForHA(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	courses := map[string]struct {
 		apart time.Duration
@@ -34,9 +35,8 @@ func TestGuestsWaitForHA(t *testing.T) {
 				w.idle(courses[name].apart)
 
 				for _, node := range allFour {
-					w.pve.StartHA(node)
+					w.Proxmox.Start(node, pvesim.CRM, pvesim.LRM)
 				}
-				w.pve.RenewLocks()
 				repaired := time.Now()
 				w.SetNetwork(nil)
 				w.lines(10*time.Second, courses[name].after...)
@@ -46,9 +46,9 @@ func TestGuestsWaitForHA(t *testing.T) {
 					w.expectStatus("8 guests are down, and HA has yet to restart them")
 				}
 
-				for w.guestsDown(1) {
+				for w.guestsDown() {
 					for _, node := range allFour {
-						if s := w.Report(node).Standing; s.State < checker.AtRisk && w.guestsDown(node) {
+						if s := w.Report(node).Standing; s.State < checker.AtRisk {
 							t.Fatalf("%v after the repair, node %d is %v: %s", time.Since(repaired), node, s.State, s.Headline)
 						}
 					}
@@ -74,29 +74,19 @@ func TestGuestsWaitForHA(t *testing.T) {
 
 // fenceAll cuts all nodes apart until their watchdogs have reset them. They boot without HA's daemons, and stay apart.
 func (w badLineWorld) fenceAll() {
-	w.SetNetwork([]scenario.Fault{{NoDevice: allFour}})
-	w.setWeather(func(direction) simnet.Link { return dead })
+	w.SetNetwork([]scenario.Failure{w.layout.CutDevice(allFour), w.layout.Between(allFour, allFour, fault.AllLinks, 1)})
 
-	var fenced []uint32
-	for len(fenced) < len(allFour) {
-		for _, node := range w.pve.Step(time.Now(), func(node uint32) (scenario.Daemon, bool) { return w.Daemon(node), false }) {
-			w.Stop(scenario.Stoppage{What: scenario.Power, Node: node})
-			fenced = append(fenced, node)
-		}
-		w.pass(250 * time.Millisecond)
+	for fenced := 0; fenced < len(allFour); w.Sleep(250 * time.Millisecond) {
+		fenced += len(w.StepHA())
 	}
 	w.idle(45 * time.Second)
 
-	for _, node := range allFour {
-		w.pve.RestartWithoutGuests(node)
-		readPVE(w.node(node), w.pve)
-		w.Start(scenario.Stoppage{What: scenario.Power, Node: node})
+	for _, n := range w.Nodes {
+		n.Boot()
 	}
 }
 
-// guestsDown reports whether some guest of HA does not run according to the files of a node.
-func (w badLineWorld) guestsDown(node uint32) bool {
-	return slices.ContainsFunc(w.node(node).config.Proxmox.Latest().Guests, func(g proxmox.Guest) bool {
-		return g.ID%10 < 2 && g.Running != checker.Yes
-	})
+// guestsDown reports whether some guest of HA does not run.
+func (w badLineWorld) guestsDown() bool {
+	return slices.ContainsFunc(allFour, func(node uint32) bool { return w.Proxmox.State(node).Down > 0 })
 }

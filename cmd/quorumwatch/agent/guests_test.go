@@ -103,7 +103,7 @@ func routesWithGuests(ctx context.Context, handler http.Handler) (found []string
 // TestGuestsOnlyForRoot asks every route before, during and after a fence. Root gets the names of guests. An anonymous
 // visitor does not, and neither the banner nor a file that others can read has one.
 func TestGuestsOnlyForRoot(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	var left atomic.Pointer[time.Time]
 	state := t.TempDir()

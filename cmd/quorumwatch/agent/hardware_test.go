@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/machine"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -39,22 +40,22 @@ func (r *replayed) show(node uint32, s machine.Scene) {
 	r.scenes[node], r.changed[node] = s, true
 }
 
-func (r *replayed) prepare(n *node) {
+func (r *replayed) prepare(n *simulation.Node) {
 	h := dropping(time.Now())
 	h.Interfaces = func([]netdev.End) ([]nic.Interface, error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.changed[n.id] = false
+		r.changed[n.ID] = false
 
-		return r.scenes[n.id].Interfaces(), nil
+		return r.scenes[n.ID].Interfaces(), nil
 	}
 	h.PortsChanged = func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 
-		return r.changed[n.id]
+		return r.changed[n.ID]
 	}
-	n.config.Host = h
+	n.Config.Host = h
 }
 
 // ask returns what preflight answers on a node.
@@ -200,7 +201,7 @@ func TestFaultyPorts(t *testing.T) {
 			}
 		}
 
-		w.SetNetwork([]scenario.Fault{oneRoom.Between([]uint32{1}, []uint32{2, 3}, -1, 1)})
+		w.SetNetwork([]scenario.Failure{oneRoom.Between([]uint32{1}, []uint32{2, 3}, -1, 1)})
 		w.Sleep(8 * time.Second)
 		for node := range uint32(3) {
 			if i := w.Report(node + 1).Incidents[0]; i.Traits().Condition || !strings.Contains(i.Title.String(), "port eno2 of bond0 on a1") {
@@ -221,17 +222,17 @@ func TestSystemDisk(t *testing.T) {
 	forRoot.Store(size / 2)
 
 	hosts := replaying(machine.Recorded(t, "plain")[0])
-	prepare := func(n *node) {
+	prepare := func(n *simulation.Node) {
 		hosts.prepare(n)
-		if n.id != 3 {
+		if n.ID != 3 {
 			return
 		}
 
-		n.config.OnProxmox = true
-		n.config.Host.Space = func() (host.Space, error) {
+		n.Config.OnProxmox = true
+		n.Config.Host.Space = func() (host.Space, error) {
 			return host.Space{Size: size, Free: max(forRoot.Load(), reserve) - reserve, ForRoot: forRoot.Load()}, nil
 		}
-		n.config.Host.Touch = func(string, bool) {
+		n.Config.Host.Touch = func(string, bool) {
 			for frozen.Load() {
 				time.Sleep(time.Second)
 			}

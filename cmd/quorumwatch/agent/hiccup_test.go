@@ -16,17 +16,17 @@ func TestHiccupBesideCut(t *testing.T) {
 	const gap = 350 * time.Millisecond
 	for _, before := range tier.Sample(t, 1, []time.Duration{0, 200 * time.Millisecond, gap}) {
 		t.Run(fmt.Sprint(before), func(t *testing.T) {
-			inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, func(*node) {}, func(w *world) {
-				w.cut("a1", "a2", 0, true)
-				w.pass(before)
-				w.cut("a3", "a1 a2", 0, true)
-				w.pass(gap - before)
-				w.cut("a1", "a2", 0, false)
-				w.pass(6 * time.Second)
+			inBubbleOf(t, scenario.Cluster{Sites: []int{3}, Links: 1}.Conf(), func(*cluster) {}, func(c *cluster) {
+				c.cut("a1", "a2", 0, true)
+				c.pass(before)
+				c.cut("a3", "a1 a2", 0, true)
+				c.pass(gap - before)
+				c.cut("a1", "a2", 0, false)
+				c.pass(6 * time.Second)
 
-				for _, node := range []uint32{1, 2} {
-					if r := w.Report(node); len(r.Incidents) != 1 || r.Incidents[0].Key != "3" {
-						w.t.Errorf("%s:\n%s", r.Node.Name, timelines(r))
+				for _, name := range []string{"a1", "a2"} {
+					if r := c.nodes[name].Report(); len(r.Incidents) != 1 || r.Incidents[0].Key != "3" {
+						c.t.Errorf("%s:\n%s", r.Node.Name, timelines(r))
 					}
 				}
 			})

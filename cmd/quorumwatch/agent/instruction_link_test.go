@@ -29,7 +29,7 @@ func TestInstructionSparesWorkingLink(t *testing.T) {
 		playLinkPhases(t, "b1 b2", []linkPhase{{[2]float64{0, 1}, 14 * s}, {[2]float64{1, 1}, 15 * s}, {[2]float64{1, 0.03}, 13 * s}})
 	})
 
-	for _, seed := range tier.NewSeries(t, 0, 2, 40) {
+	for _, seed := range tier.NewSeries(t, 0, 0, 40) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		ratios := []float64{0, 0, 0.03, 1, 1}
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -17,32 +18,12 @@ import (
 
 var dead = simnet.Link{Down: true}
 
-// starve stops all agents for a part of each period, as a busy machine does, until the returned function is called.
-func (w *world) starve(stopped, every time.Duration) (end func()) {
-	done, ended := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(ended)
-		for {
-			select {
-			case <-done:
-				return
-			case <-time.After(every - stopped):
-			}
-
-			for _, n := range w.nodes {
-				n.host.Stop()
-			}
-			time.Sleep(stopped)
-			for _, n := range w.nodes {
-				n.host.Cont()
-			}
-		}
-	}()
-
-	return func() {
-		close(done)
-		<-ended
-	}
+// starve stops all agents for a part of each period of the next minutes, as a busy machine does.
+func (w *world) starve(stopped, every time.Duration) {
+	now := w.Player.Now()
+	w.Plan(fault.Timeline(0, fault.Fault{
+		What: fault.AgentStalls, Nodes: allFour, From: now + every - stopped, Until: now + 5*time.Minute, Every: every, For: stopped,
+	})...)
 }
 
 // sentSince returns the messages from a time on.
@@ -72,7 +53,7 @@ func TestRepairRaisesNoAlarm(t *testing.T) {
 	for _, c := range cuts {
 		t.Run(fmt.Sprint(c.links, " links for ", c.lasts, ", stopped for ", c.stopped, " of ", c.every), func(t *testing.T) {
 			inBadLineWorld(t, c.links, allFour, func(w badLineWorld) {
-				defer w.starve(c.stopped, c.every)()
+				w.starve(c.stopped, c.every)
 
 				after := slices.Repeat([]simnet.Link{dead}, c.links-1)
 				w.lines(15*time.Second, after...)

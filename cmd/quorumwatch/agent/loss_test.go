@@ -17,8 +17,8 @@ func TestLossIsNoCut(t *testing.T) {
 	tier.NoRace(t)
 
 	c := scenario.Cluster{Sites: []int{2, 1}, Links: 1}
-	between := func(loss float64) []scenario.Fault {
-		return []scenario.Fault{c.Between([]uint32{1, 2}, []uint32{3}, scenario.AllLinks, loss)}
+	between := func(loss float64) []scenario.Failure {
+		return []scenario.Failure{c.Between([]uint32{1, 2}, []uint32{3}, scenario.AllLinks, loss)}
 	}
 	aboutCut := func(r *checker.Report) bool {
 		return strings.Contains(r.Standing.Reason.String(), "down or cut off") || r.Standing.Diagnosis == checker.DiagnosisRepaired
@@ -26,9 +26,9 @@ func TestLossIsNoCut(t *testing.T) {
 
 	for _, loss := range []float64{0.1, 0.3} {
 		t.Run(fmt.Sprint(loss), func(t *testing.T) {
-			inWorld(t, c, func(*node) {}, func(w *world) {
+			inWorld(t, c, nil, func(w *world) {
 				w.SetNetwork(between(loss))
-				w.pass(4 * time.Second) // Its first silence looks like the beginning of a cut.
+				w.Sleep(4 * time.Second) // Its first silence looks like the beginning of a cut.
 
 				w.watch(20*time.Second, func(name string, r *checker.Report) {
 					if aboutCut(r) {
@@ -37,7 +37,7 @@ func TestLossIsNoCut(t *testing.T) {
 				})
 
 				w.SetNetwork(between(1))
-				w.pass(4 * time.Second)
+				w.Sleep(4 * time.Second)
 				if r := w.Report(1); !aboutCut(r) {
 					w.t.Errorf("4 s after the cut, a1 says %q", r.Standing.Reason)
 				}

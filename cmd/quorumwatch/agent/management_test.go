@@ -19,16 +19,14 @@ import (
 func (w badLineWorld) manage(change func(*simulation.ManagementPath)) *atomic.Int64 {
 	var probes atomic.Int64
 
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.management = func(_ uint32, to netip.Addr) simulation.ManagementPath {
+	w.management.Store(new(func(to netip.Addr) simulation.ManagementPath {
 		probes.Add(1)
 		node := slices.IndexFunc(allFour, func(n uint32) bool { return scenario.ManagementAddr(n) == to }) + 1
 		path := simulation.ManagementPath{Node: uint32(node), RTT: 30 * time.Millisecond}
 		change(&path)
 
 		return path
-	}
+	}))
 
 	return &probes
 }
@@ -107,11 +105,11 @@ func TestAnswerExpires(t *testing.T) {
 		}
 		wantWords(t, w.says(3), "a1 and a2 still run", "!power", "pvecm expected")
 
-		w.driver.Do(func(s *sim.Cluster) { s.PowerOff(3); s.PowerOff(4) })
+		w.Driver.Do(func(s *sim.Cluster) { s.PowerOff(3); s.PowerOff(4) })
 		w.lines(3*time.Second, linkDown)
 		wantWords(t, w.says(1), "site b is down or cut off", "Check the power of b1 and b2", "!still run")
 
-		w.driver.Do(func(s *sim.Cluster) { s.StartDaemon(3); s.StartDaemon(4) })
+		w.Driver.Do(func(s *sim.Cluster) { s.StartDaemon(3); s.StartDaemon(4) })
 		w.lines(2 * time.Second)
 		before := probes.Load()
 		w.lines(8 * time.Second)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -25,7 +26,7 @@ func TestMap(t *testing.T) {
 		layout, f := generateMapFault(seed)
 
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			inWorld(t, layout, func(*node) {}, func(w *world) {
+			inWorld(t, layout, nil, func(w *world) {
 				w.setWeather(f.weather)
 				w.Sleep(15 * time.Second)
 
@@ -152,18 +153,20 @@ func TestMapOfAbsentNodes(t *testing.T) {
 	siteB := []uint32{4, 5}
 
 	for _, test := range []struct {
-		fault scenario.Fault
+		fault scenario.Failure
 		want  string
 	}{
 		{c.PowerOff([]uint32{5}), `b2 has not answered for 1\d s`},
-		{c.Stop(scenario.CorosyncStopped, 5), "b2 has stopped Corosync"},
+		{c.Stop(fault.CorosyncStopped, 5), "b2 has stopped Corosync"},
 		{c.Isolate(siteB), `site b: no answer for 1\d s; link 0 between site a and site b is down for 1\d s`},
 	} {
 		t.Run(test.fault.Name, func(t *testing.T) {
-			inWorld(t, c, func(*node) {}, func(w *world) {
-				w.SetNetwork([]scenario.Fault{test.fault})
-				for _, s := range test.fault.Processes {
-					w.Stop(s)
+			inWorld(t, c, nil, func(w *world) {
+				w.SetNetwork([]scenario.Failure{test.fault})
+				for _, f := range test.fault.Parts {
+					if f.What.Stops() {
+						w.Begin(f, 0)
+					}
 				}
 				w.Sleep(15 * time.Second)
 
@@ -182,8 +185,8 @@ func TestMapFollowsIncidents(t *testing.T) {
 
 	c := scenario.Cluster{Sites: []int{2, 2}, Links: 1}
 
-	inWorld(t, c, func(*node) {}, func(w *world) {
-		w.SetNetwork([]scenario.Fault{c.Isolate([]uint32{1})})
+	inWorld(t, c, nil, func(w *world) {
+		w.SetNetwork([]scenario.Failure{c.Isolate([]uint32{1})})
 		w.Sleep(15 * time.Second)
 
 		report := *w.Report(1)
@@ -210,7 +213,7 @@ func TestMapOfDroppedPath(t *testing.T) {
 	c := scenario.Cluster{Sites: []int{2, 2}, Links: 2}
 	f := mapFault{a: []uint32{1}, b: []uint32{2, 3, 4}, loss: 0.15}
 
-	inWorld(t, c, func(*node) {}, func(w *world) {
+	inWorld(t, c, nil, func(w *world) {
 		w.setWeather(f.weather)
 		w.Sleep(15 * time.Second)
 

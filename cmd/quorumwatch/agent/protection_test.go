@@ -16,27 +16,23 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // seldom is a probe interval with which hours pass quickly.
 const seldom = 500 * time.Millisecond
 
+// stopAgent stops an agent, and waits for its end.
 func (w *world) stopAgent(node uint32) {
-	n := w.node(node)
-	n.stop()
-	if err := <-n.ended; err != nil {
-		w.t.Error(err)
-	}
-	n.ended <- nil // The end of the test waits for it again.
-}
-
-func (w *world) startAgent(node uint32) {
-	w.node(node).rebuild()
-	w.start(w.node(node))
+	w.StopAgent(node)
+	w.Node(node).AwaitAgent()
 }
 
 // expectHeadline checks the title of all views, and the first line and the status of the plug-in.
@@ -80,15 +76,15 @@ func (w *world) expectMessages(parts ...string) {
 }
 
 // forHours prepares an agent that probes seldom, and knows its ports.
-func forHours(n *node) {
-	n.config.Settings.Interval = seldom
-	n.config.Cabling = &checker.Cabling{}
+func forHours(n *simulation.Node) {
+	n.Config.Settings.Interval = seldom
+	n.Config.Cabling = &checker.Cabling{}
 }
 
 // TestAgentAway: an agent that stays away from a running member is in the headline at once, and is told once after an
 // hour, whatever restarts meanwhile.
 func TestAgentAway(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, forHours, func(w *world) {
 		w.Sleep(time.Minute)
@@ -99,7 +95,7 @@ func TestAgentAway(t *testing.T) {
 		w.Sleep(30 * time.Minute)
 		for _, node := range []uint32{1, 2} {
 			w.stopAgent(node)
-			w.startAgent(node)
+			w.StartAgent(node)
 			w.Sleep(20 * time.Second)
 			w.expectHeadline(node, "the agent on a3", whatif.Good)
 		}
@@ -111,11 +107,11 @@ func TestAgentAway(t *testing.T) {
 		w.expectHeadline(2, "the agent on a3", whatif.Change)
 
 		w.stopAgent(1)
-		w.startAgent(1)
+		w.StartAgent(1)
 		w.Sleep(2 * time.Minute)
 		w.expectMessages("systemctl restart quorumwatch")
 
-		w.startAgent(3)
+		w.StartAgent(3)
 		w.Sleep(2 * time.Minute)
 		w.expectMessages("systemctl restart quorumwatch", "a3 ran without an agent for")
 		w.expectHeadline(1, "Safe. The cluster survives", whatif.Good)
@@ -126,12 +122,12 @@ func TestAgentAway(t *testing.T) {
 func TestAgentAwayWithItsNode(t *testing.T) {
 	tier.Nightly(t)
 
-	prepare := func(n *node) {
+	prepare := func(n *simulation.Node) {
 		forHours(n)
-		n.config.Settings.UsuallyOff = []string{"a3"}
+		n.Config.Settings.UsuallyOff = []string{"a3"}
 	}
 	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, prepare, func(w *world) {
-		corosync := scenario.Stoppage{What: scenario.CorosyncStopped, Node: 3}
+		corosync := scenario.Stoppage{What: fault.CorosyncStopped, Node: 3}
 		w.stopAgent(3)
 		w.Sleep(5 * time.Second)
 		w.Stop(corosync)
@@ -172,18 +168,21 @@ func TestHAStaysDisarmed(t *testing.T) {
 	tier.Nightly(t)
 
 	c := scenario.HAScenario{Cluster: scenario.Cluster{Sites: []int{3}, Links: 2}, Armed: []uint32{1}, Manager: 1}
-	var pve *scenario.PVE
+	var pve *pvesim.Cluster
 	var disarmed atomic.Bool
-	prepare := func(n *node) {
-		if pve == nil {
-			pve = c.PVE(time.Now())
-		}
+
+	start := func(now time.Time) *pvesim.Cluster {
+		pve = c.PVE(now)
+		return pve
+	}
+	prepare := func(n *simulation.Node) {
 		forHours(n)
-		n.config.Proxmox = proxmox.NewFollower(proxmox.Feed{Reader: pmxcfs.New(disarmable{pve.Host(n.id), &disarmed})})
+		n.Prepare = func(c *agent.Config) {
+			c.Proxmox = proxmox.NewFollower(proxmox.Feed{Reader: pmxcfs.New(disarmable{pve.Host(n.ID), &disarmed})})
+		}
 	}
 
-	inWorld(t, c.Cluster, prepare, func(w *world) {
-		defer pve.Close()
+	inProxmoxWorld(t, c.Cluster, start, prepare, func(w *world) {
 		watch := scenario.NewWatch(w, pve, c.Cluster)
 
 		watch.Idle(time.Minute)
@@ -199,8 +198,7 @@ func TestHAStaysDisarmed(t *testing.T) {
 		watch.Idle(30 * time.Minute)
 		for _, node := range []uint32{1, 2, 3} {
 			w.stopAgent(node)
-			prepare(w.node(node))
-			w.startAgent(node)
+			w.StartAgent(node)
 			watch.Idle(10 * time.Second)
 		}
 		watch.Idle(28 * time.Minute)
@@ -222,7 +220,7 @@ func TestHAStaysDisarmed(t *testing.T) {
 
 // TestLastSpareLink: with HA armed, the loss of the last spare link is told after two minutes, and any other after ten.
 func TestLastSpareLink(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for name, tt := range map[string]struct {
 		links int
@@ -241,11 +239,11 @@ func TestLastSpareLink(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := scenario.HAScenario{Cluster: scenario.Cluster{Sites: []int{3}, Links: tt.links}, Armed: tt.armed, Manager: 1}
 
-			inHAWorld(t, c, 4*interval, func(w haWorld, pve *scenario.PVE) {
+			inHAWorld(t, c, 4*interval, func(w *world, pve *pvesim.Cluster) {
 				watch := scenario.NewWatch(w, pve, c.Cluster)
 				watch.Idle(30 * time.Second)
 				for _, link := range tt.down {
-					watch.Strike(scenario.Fault{Name: "a link", Paths: []scenario.Paths{{A: []uint32{3}, B: []uint32{1, 2}, Link: link, Loss: tt.loss}}})
+					watch.Strike(w.layout.Between([]uint32{3}, []uint32{1, 2}, link, tt.loss))
 				}
 
 				watch.Idle(tt.after - 5*time.Second)
@@ -266,12 +264,12 @@ func TestNodeWithoutAgent(t *testing.T) {
 	inWorld(t, scenario.Cluster{Sites: []int{4}, Links: 2}, forHours, func(w *world) {
 		for node := range uint32(4) {
 			w.stopAgent(node + 1)
-			if err := os.RemoveAll(w.node(node + 1).config.StateDir); err != nil {
+			if err := os.RemoveAll(w.Node(node + 1).Config.StateDir); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for node := range uint32(3) {
-			w.startAgent(node + 1)
+			w.StartAgent(node + 1)
 		}
 		w.Sleep(time.Minute)
 		w.stopAgent(3)
@@ -283,7 +281,7 @@ func TestNodeWithoutAgent(t *testing.T) {
 		w.acknowledge(1, "agent-stopped:a3")
 		w.Sleep(time.Minute)
 		w.stopAgent(2)
-		w.startAgent(2)
+		w.StartAgent(2)
 		w.Sleep(62 * time.Minute)
 
 		for _, node := range []uint32{1, 2} {
@@ -298,13 +296,13 @@ func TestNodeWithoutAgent(t *testing.T) {
 func (w *world) acknowledge(node uint32, key string) {
 	w.t.Helper()
 
-	if code, body := w.node(node).Control(http.MethodPut, "/acknowledged?reason=intended&fault="+key); code != http.StatusOK {
+	if code, body := w.agent(node).Control(http.MethodPut, "/acknowledged?reason=intended&fault="+key); code != http.StatusOK {
 		w.t.Fatal(body)
 	}
 }
 
 func (w *world) forgetLedgers(node uint32) {
-	files, _ := filepath.Glob(filepath.Join(w.node(node).config.StateDir, "told-*.json"))
+	files, _ := filepath.Glob(filepath.Join(w.Node(node).Config.StateDir, "told-*.json"))
 	for _, file := range files {
 		if err := os.Remove(file); err != nil {
 			w.t.Fatal(err)

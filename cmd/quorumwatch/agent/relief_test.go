@@ -8,36 +8,21 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
-	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-var (
-	cmapLine    = regexp.MustCompile("`(corosync-cmapctl [^`]*)`")
-	cmapCommand = regexp.MustCompile(`corosync-cmapctl (?:-s (\S+) u32 (\d+)|-d ([\w.]+))`)
-)
+var cmapLine = regexp.MustCompile("`corosync-cmapctl [^`]*`")
 
 // paste runs the first line of corosync-cmapctl in a text on some nodes.
 func (w *world) paste(text string, nodes ...uint32) {
 	w.t.Helper()
-
-	var edits []corosync.Edit
-	for _, m := range cmapCommand.FindAllStringSubmatch(cmapLine.FindString(text), -1) {
-		edits = append(edits, corosync.Edit{Key: m[1] + m[3], Value: m[2]})
-	}
-	if len(edits) == 0 {
+	if !w.Paste(text, nodes...) {
 		w.t.Fatalf("no command in %s", text)
 	}
-
-	w.driver.Do(func(c *sim.Cluster) {
-		for _, node := range nodes {
-			c.WriteCmap(node, edits...)
-		}
-	})
 }
 
 // status returns what the command of that name prints on a node, in one line.
@@ -121,7 +106,7 @@ func TestEmergencyStep(t *testing.T) {
 		w.paste(last.Text, allFour...)
 		w.lines(20 * time.Second)
 		w.expectStatus("!cfgtool -R", "!emergency timers", "!cmapctl")
-		if got := w.Report(1).Timeouts.Token.Duration(); got != w.conf.Timeouts().Token {
+		if got := w.Report(1).Timeouts.Token.Duration(); got != w.Conf().Timeouts().Token {
 			t.Errorf("the token timeout is %v", got)
 		}
 	})
@@ -145,12 +130,9 @@ func TestFullLastLink(t *testing.T) {
 	tier.Long(t)
 
 	inBadLineWorld(t, 1, allFour, func(w badLineWorld) {
-		n := w.node(1)
-		w.stopAgent(1)
-		readPVE(n, w.pve)
-		backup := proxmox.Task{Node: n.config.Hostname, Load: proxmox.Backup, Object: "100", Start: time.Now(), Running: proxmox.Yes}
-		n.config.Proxmox = backingUp{n.config.Proxmox.(*proxmox.Follower), backup}
-		w.startAgent(1)
+		backup := proxmox.Task{Node: "a1", Load: proxmox.Backup, Object: "100", Start: time.Now(), Running: proxmox.Yes}
+		w.Node(1).Prepare = func(c *agent.Config) { c.Proxmox = backingUp{c.Proxmox.(*proxmox.Follower), backup} }
+		w.StartAgent(1)
 		w.lines(15 * time.Second)
 
 		began, asked := time.Now(), 0

@@ -81,7 +81,7 @@ var nodeTroubles = []trouble{
 // TestOpenIncidentsOutliveRestart: whatever has happened while the agents were stopped, each incident that they stored as
 // open stays in their record with its evidence, and the receiver hears of its end.
 func TestOpenIncidentsOutliveRestart(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	whole := corosynctest.StretchedConf(2)
 	oneLink := corosynctest.StretchedConf(1)

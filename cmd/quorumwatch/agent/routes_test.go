@@ -137,7 +137,7 @@ func (c countedConn) WriteBatch(ms []probe.Message) (int, error) {
 
 // TestRequests: a client of the web server cannot make an agent send packets. The agent sends as many with a thousand requests as without.
 func TestRequests(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	g, network := &gateway{}, &counted{}
 	inPreparedBubble(t, 1, func(c *cluster) {

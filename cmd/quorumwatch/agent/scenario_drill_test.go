@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // TestDrills lets an administrator read the messages and views of simulated clusters, and act on them; scenario.PlayDrill
@@ -32,7 +32,7 @@ func TestDrills(t *testing.T) {
 		if tier.IsQuick(t) { // One drill cannot try every rule.
 			return all.Checked.Err()
 		}
-		return errors.Join(all.Checked.Err(), all.Compared.Err(), all.DeadlinesErr())
+		return errors.Join(all.Checked.Err(), all.Compared.Err(), all.DeadlinesErr(), all.LimitedErr())
 	})
 
 	playNamed(t, drills, func(d scenario.Drill) string { return d.Name }, func(t *testing.T, d scenario.Drill, done func(scenario.Result)) {
@@ -43,17 +43,17 @@ func TestDrills(t *testing.T) {
 	})
 }
 
-// TestDrillSeries plays new drills. One in a hundred may break a rule, but none with a false certain statement about
+// TestDrillSeries plays generated drills. One in a hundred may break a rule, but none with a false certain statement about
 // quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestDrillSeries` tells the story of one.
 func TestDrillSeries(t *testing.T) {
 	tier.Nightly(t)
 
-	const maxNodes, drillsPerNight = 6, 100
+	const maxNodes, enough = 6, 30
 
-	seeds := tier.NewSeries(t, 0, 0, drillsPerNight)
+	seeds := tier.NewSeries(t, 0, 0, 100)
 	series := newDrillSeries(t, len(seeds), func(all scenario.Tally) error {
 		err := all.Err(tier.MostMisses(all.Runs, 0.01))
-		if all.Runs < drillsPerNight { // A few drills cannot try every rule.
+		if all.Runs < enough { // A few drills cannot try every rule.
 			return err
 		}
 		return errors.Join(err, all.Checked.Err(), all.Compared.Err(), all.DeadlinesErr())
@@ -66,7 +66,9 @@ func TestDrillSeries(t *testing.T) {
 			playDrill(drill, d, func(result scenario.DrillResult) {
 				series.add(result)
 				for _, v := range result.Violations {
-					t.Log(d.Name, v) // The log of a subtest that passes is not shown.
+					if t.Log(d.Name, v); tier.OnNewSeeds() { // The log of a subtest that passes is not shown.
+						drill.Fail()
+					}
 				}
 			})
 		})
@@ -75,7 +77,7 @@ func TestDrillSeries(t *testing.T) {
 
 // playDrill plays a drill beside other tests, and passes its result to done.
 func playDrill(t *testing.T, d scenario.Drill, done func(scenario.DrillResult)) {
-	inDrillWorld(t, d, func(w scenario.World, pve *scenario.PVE) {
+	inDrillWorld(t, d, func(w scenario.World, pve *pvesim.Cluster) {
 		result := scenario.PlayDrill(w, pve, d)
 		t.Logf("%v\n%s\ncarried out: %v", d, strings.Join(result.Story, "\n"), result.CarriedOut)
 		done(result)
@@ -119,32 +121,8 @@ func (s *drillSeries) add(result scenario.DrillResult) {
 	}
 }
 
-// drillWorld is a world whose agents may read a simulated Proxmox VE.
-type drillWorld struct {
-	*world
-	pve *scenario.PVE
-}
-
 // inDrillWorld runs body with the healthy cluster of a drill.
-func inDrillWorld(t *testing.T, d scenario.Drill, body func(scenario.World, *scenario.PVE)) {
+func inDrillWorld(t *testing.T, d scenario.Drill, body func(scenario.World, *pvesim.Cluster)) {
 	t.Helper()
-	pve := sync.OnceValue(func() *scenario.PVE { return d.PVE(time.Now()) })
-
-	inWorld(t, d.Cluster, func(n *node) {
-		if pve() != nil {
-			readPVE(n, pve())
-		}
-	}, func(w *world) {
-		if pve() != nil {
-			defer pve().Close()
-		}
-		body(drillWorld{w, pve()}, pve())
-	})
-}
-
-func (w drillWorld) Start(s scenario.Stoppage) {
-	if s.What == scenario.Power && w.pve != nil {
-		readPVE(w.node(s.Node), w.pve)
-	}
-	w.world.Start(s)
+	inProxmoxWorld(t, d.Cluster, d.PVE, nil, func(w *world) { body(w, w.Proxmox) })
 }

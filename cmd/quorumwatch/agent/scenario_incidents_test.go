@@ -10,9 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestIncidentScenarios plays new scenarios until all their messages are resolved. One in a hundred with one fault may break
+// TestIncidentScenarios plays generated scenarios until all their messages are resolved. One in a hundred with one fault may break
 // a rule of the oracle, and two in a hundred with two faults, which can hide each other. None may make a false certain
-// statement about quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestIncidentScenarios` repeats the first ones of a night.
+// statement about quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestIncidentScenarios` plays the first ones from a seed.
 func TestIncidentScenarios(t *testing.T) {
 	tier.Nightly(t)
 
@@ -33,10 +33,13 @@ func TestIncidentScenarios(t *testing.T) {
 				c.Calm = true
 
 				t.Run(fmt.Sprint("seed ", c.Seed), func(t *testing.T) {
-					inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
+					inWorld(t, c.Cluster, nil, func(w *world) {
 						result := scenario.Play(w, c)
 						if len(result.Violations) > 0 {
 							test.Logf("wrong: %v\n%s", c, strings.Join(result.Story, "\n")) // The log of a subtest that passes is not shown.
+						}
+						if len(result.Violations) > 0 && tier.OnNewSeeds() {
+							t.Fail()
 						}
 
 						mu.Lock()

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // liar is a world whose agents have a planted fault.
@@ -51,7 +52,7 @@ func (l liar) Report(node uint32) *checker.Report {
 
 // TestDrillsFindPlantedFaults checks that each rule of a drill notices an agent that breaks it.
 func TestDrillsFindPlantedFaults(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	// Site a keeps its quorum, with a node to spare.
 	c := scenario.Cluster{Sites: []int{4, 1}, Links: 1}
@@ -126,7 +127,7 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			d := scenario.Drill{Cluster: c, Steps: cut, Armed: tt.armed, Conduct: tt.conduct}
-			inDrillWorld(t, d, func(w scenario.World, pve *scenario.PVE) {
+			inDrillWorld(t, d, func(w scenario.World, pve *pvesim.Cluster) {
 				tt.lie.World = w
 				result := scenario.PlayDrill(tt.lie, pve, d)
 

@@ -12,7 +12,7 @@ import (
 
 // TestPreflightScenarios does what preflight was asked about, after the faults of generated scenarios.
 func TestPreflightScenarios(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	var mu sync.Mutex
 	var all scenario.Tried
@@ -26,7 +26,7 @@ func TestPreflightScenarios(t *testing.T) {
 	for _, seed := range tier.Series(t, 1, 2, 10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			c := scenario.Generate(seed, 5)
-			inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
+			inWorld(t, c.Cluster, nil, func(w *world) {
 				result, tried := scenario.PlayPreflight(w, c, 3)
 				t.Logf("%v\n%s", c, strings.Join(result.Story, "\n"))
 				for _, v := range result.Violations {

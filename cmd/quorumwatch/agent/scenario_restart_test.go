@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // TestRestartRepeatsNoPage plays each countdown twice: as it is, and with the restart of an agent after the first page.
@@ -58,8 +59,8 @@ type agentRestart struct {
 func pagesOf(t *testing.T, c scenario.HAScenario, restart agentRestart) (pages []string) {
 	t.Helper()
 
-	inHAWorld(t, c, interval, func(w haWorld, pve *scenario.PVE) {
-		scenario.PlayHAActs(&restartingWorld{haWorld: w, restart: restart}, pve, c)
+	inHAWorld(t, c, interval, func(w *world, pve *pvesim.Cluster) {
+		scenario.PlayHAActs(&restartingWorld{world: w, restart: restart}, pve, c)
 
 		for _, m := range w.Messages() {
 			if subject, _, _ := strings.Cut(m.Text, "\n"); m.Critical && !m.Resolved && !m.Clear {
@@ -73,13 +74,13 @@ func pagesOf(t *testing.T, c scenario.HAScenario, restart agentRestart) (pages [
 
 // restartingWorld restarts an agent while time passes.
 type restartingWorld struct {
-	haWorld
+	*world
 	restart agentRestart
 	stopped time.Time
 }
 
 func (w *restartingWorld) Sleep(d time.Duration) {
-	w.haWorld.Sleep(d)
+	w.world.Sleep(d)
 
 	r, sent := w.restart, w.Messages()
 	switch {
@@ -87,15 +88,9 @@ func (w *restartingWorld) Sleep(d time.Duration) {
 	case w.stopped.IsZero():
 		w.StopAgent(r.node)
 		w.stopped = time.Now()
-	case time.Since(w.stopped) >= r.lasts && len(w.node(r.node).ended) > 0:
-		if err := <-w.node(r.node).ended; err != nil {
-			w.t.Error(err)
-		}
-		n := w.node(r.node)
-		readPVE(n, w.pve)
-		n.config.Journal = slowJournal{n.config.Journal}
-		n.rebuild()
-		w.start(n)
+	case time.Since(w.stopped) >= r.lasts:
+		w.Node(r.node).Prepare = func(c *agent.Config) { c.Journal = slowJournal{c.Journal} }
+		w.StartAgent(r.node)
 
 		w.restart = agentRestart{}
 	}

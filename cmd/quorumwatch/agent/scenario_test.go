@@ -22,7 +22,7 @@ func TestScenarios(t *testing.T) {
 	var tally scenario.Tally
 
 	playNamed(t, known, scenario.Scenario.String, func(t *testing.T, c scenario.Scenario, done func(scenario.Result)) {
-		inWorld(t, c.Cluster, func(*node) {}, func(w *world) {
+		inWorld(t, c.Cluster, nil, func(w *world) {
 			result := scenario.Play(w, c)
 			t.Log(strings.Join(result.Story, "\n"))
 			done(result)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -21,14 +23,14 @@ func TestForgottenNode(t *testing.T) {
 		"usually off": {[]string{"a3"}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			prepare := func(n *node) {
-				n.config.Settings.UsuallyOff = tt.usuallyOff
-				n.config.Settings.Interval = 500 * time.Millisecond
-				n.config.Settings.Receivers[0].Repeat = 2 * time.Minute
+			prepare := func(n *simulation.Node) {
+				n.Config.Settings.UsuallyOff = tt.usuallyOff
+				n.Config.Settings.Interval = 500 * time.Millisecond
+				n.Config.Settings.Receivers[0].Repeat = 2 * time.Minute
 			}
 
 			inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, prepare, func(w *world) {
-				stopped := scenario.Stoppage{What: scenario.CorosyncStopped, Node: 3}
+				stopped := scenario.Stoppage{What: fault.CorosyncStopped, Node: 3}
 				w.Stop(stopped)
 				w.Sleep(59 * time.Minute)
 				if sent := w.Messages(); len(sent) > 0 {

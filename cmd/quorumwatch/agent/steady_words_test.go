@@ -34,24 +34,22 @@ const (
 // TestSteadyWords: while a fault stays the same, its figure and its instruction stay for ten seconds on every node, and the
 // instruction names all paths that have it. The map has the figure of the headline.
 func TestSteadyWords(t *testing.T) {
+	tier.Nightly(t)
 	tier.NoRace(t)
 
 	t.Run("a lossy link dies", uplinkCourse{[]int{1, 2, 1}, []simnet.Link{{Loss: 0.03}, {Down: true}}}.run)
 	t.Run("a link with jitter dies", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 490 * time.Millisecond}, {Down: true}}}.run)
 	t.Run("a slow link dies", uplinkCourse{[]int{2, 1}, []simnet.Link{{Delay: 180 * time.Millisecond}, {Down: true}}}.run)
 	t.Run("jitter", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 400 * time.Millisecond}, {Jitter: 400 * time.Millisecond, Loss: 0.06}}}.run)
-
-	if tier.IsNightly() {
-		t.Run("a queue turns into jitter and loss", uplinkCourse{[]int{2, 1}, []simnet.Link{{Delay: 138 * time.Millisecond}, {Jitter: 75 * time.Millisecond, Loss: 0.047}}}.run)
-		t.Run("a dead link returns with jitter and loss", uplinkCourse{[]int{2, 2}, []simnet.Link{{Down: true}, {Jitter: 86 * time.Millisecond, Loss: 0.072}}}.run)
-	}
+	t.Run("a queue turns into jitter and loss", uplinkCourse{[]int{2, 1}, []simnet.Link{{Delay: 138 * time.Millisecond}, {Jitter: 75 * time.Millisecond, Loss: 0.047}}}.run)
+	t.Run("a dead link returns with jitter and loss", uplinkCourse{[]int{2, 2}, []simnet.Link{{Down: true}, {Jitter: 86 * time.Millisecond, Loss: 0.072}}}.run)
 
 	// With a little jitter beside the loss, a new measurement may correct the diagnosis just after a new figure.
 	const correctionRate = 0.04
 
 	var corrected atomic.Int32
-	seeds := tier.NewSeries(t, 0, 2, 40)
-	most := tier.Pick(t, 0, 0, tier.MostMisses(len(seeds), correctionRate))
+	seeds := tier.NewSeries(t, 0, 0, 40)
+	most := tier.MostMisses(len(seeds), correctionRate)
 	t.Cleanup(func() {
 		if t.Logf("words changed too soon in %d of %d courses", corrected.Load(), len(seeds)); int(corrected.Load()) > most {
 			t.Errorf("chance explains only %d", most)
@@ -86,7 +84,7 @@ func (u uplinkCourse) play(t *testing.T, tooSoon func(string)) {
 	layout := scenario.Cluster{Sites: u.sites, Links: 2}
 	atB := func(node uint32) bool { return int(node) > u.sites[0] && int(node) <= u.sites[0]+u.sites[1] }
 
-	inWorld(t, layout, func(*node) {}, func(w *world) {
+	inWorld(t, layout, nil, func(w *world) {
 		for _, fault := range u.faults {
 			fault.Delay += oneWay
 			w.t.Logf("sites %v: loss %.3f, delay %v, jitter %v, down %v", u.sites, fault.Loss, fault.Delay, fault.Jitter, fault.Down)
@@ -97,7 +95,7 @@ func (u uplinkCourse) play(t *testing.T, tooSoon func(string)) {
 				}
 				return simnet.Link{Delay: oneWay}
 			})
-			w.pass(faultKnown)
+			w.Sleep(faultKnown)
 
 			said, compared, flaws := wordsSeen{}, 0, map[string]bool{}
 			w.watch(faultLasts-faultKnown, func(name string, r *checker.Report) {

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -25,26 +25,24 @@ func TestEveryTask(t *testing.T) {
 	elsewhere := []string{"web", "exposure", "control"}
 
 	pair := scenario.Cluster{Sites: []int{2}, Links: 1, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
-	pve := sync.OnceValue(func() *scenario.PVE { return scenario.Drill{Cluster: pair, Armed: []uint32{1, 2}}.PVE(time.Now()) })
+	pve := scenario.Drill{Cluster: pair, Armed: []uint32{1, 2}}.PVE
 	dir := t.TempDir()
 
-	inWorld(t, pair, func(n *node) {
-		readPVE(n, pve())
-		if n.id != 1 {
+	inProxmoxWorld(t, pair, pve, func(n *simulation.Node) {
+		if n.ID != 1 {
 			return
 		}
 
-		n.config.Trace.Dir, n.config.BannerFile = filepath.Join(dir, "traces"), filepath.Join(dir, "banner")
-		n.config.Targets, n.config.Resolver = []string{"nas"}, names{"nas": {netip.MustParseAddr("10.50.1.9")}}
-		n.config.Probe.Route = func(netip.Addr) (netip.Addr, error) { return n.addrs[0], nil }
+		n.Config.Trace.Dir, n.Config.BannerFile = filepath.Join(dir, "traces"), filepath.Join(dir, "banner")
+		n.Config.Targets, n.Config.Resolver = []string{"nas"}, names{"nas": {netip.MustParseAddr("10.50.1.9")}}
+		n.Config.Probe.Route = func(netip.Addr) (netip.Addr, error) { return netip.ParseAddr(n.Addrs[0]) }
 
-		n.config.OnProxmox, n.config.Host = true, dropping(time.Now())
-		n.config.Host.Space = func() (host.Space, error) { return host.Space{Size: 1 << 36, Free: 1 << 35, ForRoot: 1 << 35}, nil }
-		n.config.Host.Touch = func(string, bool) {}
-		n.config.Ceph = func(context.Context) proxmox.CephData { return proxmox.CephData{} }
+		n.Config.OnProxmox, n.Config.Host = true, dropping(time.Now())
+		n.Config.Host.Space = func() (host.Space, error) { return host.Space{Size: 1 << 36, Free: 1 << 35, ForRoot: 1 << 35}, nil }
+		n.Config.Host.Touch = func(string, bool) {}
+		n.Config.Ceph = func(context.Context) proxmox.CephData { return proxmox.CephData{} }
 	}, func(w *world) {
-		defer pve().Close()
-		first := w.node(1)
+		first := w.agent(1)
 
 		for _, name := range declaredTasks(t) {
 			if !slices.Contains(first.Tasks(), name) && !slices.Contains(elsewhere, name) {
@@ -54,7 +52,7 @@ func TestEveryTask(t *testing.T) {
 
 		handler := first.Handler()
 		for _, loss := range []float64{0.05, 1} {
-			w.SetNetwork([]scenario.Fault{pair.Between([]uint32{1}, []uint32{2}, scenario.AllLinks, loss)})
+			w.SetNetwork([]scenario.Failure{pair.Between([]uint32{1}, []uint32{2}, scenario.AllLinks, loss)})
 
 			for _, path := range []string{"/", "/metrics", "/healthz"} {
 				w.Sleep(6 * time.Second)

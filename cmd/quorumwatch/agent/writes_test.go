@@ -12,10 +12,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // badLineWorld is two sites of two nodes with a QDevice and a simulated HA.
-type badLineWorld struct{ haWorld }
+type badLineWorld struct{ *world }
 
 func inBadLineWorld(t *testing.T, links int, armed []uint32, body func(badLineWorld)) {
 	tier.NoRace(t)
@@ -26,7 +27,7 @@ func inBadLineWorld(t *testing.T, links int, armed []uint32, body func(badLineWo
 		c.Manager = armed[0]
 	}
 
-	inHAWorld(t, c, interval, func(w haWorld, _ *scenario.PVE) {
+	inHAWorld(t, c, interval, func(w *world, _ *pvesim.Cluster) {
 		world := badLineWorld{w}
 		world.lines(15 * time.Second)
 		body(world)
@@ -51,10 +52,10 @@ func (w badLineWorld) lines(lasts time.Duration, links ...simnet.Link) {
 	w.idle(lasts)
 }
 
-// idle lets some time pass, in which the links stay as they are.
+// idle lets some time pass, in which the links stay as they are. HA's writes take no time, so that no node is fenced by chance.
 func (w badLineWorld) idle(lasts time.Duration) {
-	for end := time.Now().Add(lasts); time.Now().Before(end); w.pass(250 * time.Millisecond) {
-		w.pve.Step(time.Now(), func(node uint32) (scenario.Daemon, bool) { return w.Daemon(node), false })
+	for end := time.Now().Add(lasts); time.Now().Before(end); w.Sleep(250 * time.Millisecond) {
+		w.Proxmox.Step(time.Now(), func(node uint32) pvesim.Ring { return w.Daemon(node).Ring(false) })
 	}
 }
 
@@ -134,7 +135,7 @@ func TestBadSpare(t *testing.T) {
 }
 
 func TestBadOnlyLink(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	for name, tt := range map[string]struct {
 		armed []uint32

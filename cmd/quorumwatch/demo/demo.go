@@ -1,18 +1,17 @@
 package demo
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
-	"maps"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -22,13 +21,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
-	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
+	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
 )
 
 // Config configures a Demo.
@@ -52,8 +52,8 @@ type Demo struct {
 	stage   stage
 	cluster *simulation.Cluster
 	token   time.Duration // the effective timeout at the beginning
-	agents  map[string]*agent.Agent
-	pve     *pve
+	shown   *simulation.Node
+	newest  atomic.Pointer[checker.Report]
 
 	// Only a tour uses these.
 	inbox inbox
@@ -67,9 +67,15 @@ const confFile = "demo:corosync.conf"
 func New(c Config) (*Demo, error) {
 	stage := newStage(c)
 
+	conf, err := corosync.Parse(confFile, bytes.NewReader(stage.conf))
+	if err != nil {
+		return nil, err
+	}
+
 	rules := map[direction]func(time.Duration) simnet.Link{}
 	cluster, err := simulation.New(simulation.Config{
 		Conf: string(stage.conf), ConfFile: confFile, Seed: 1, Step: 50 * time.Millisecond,
+		Proxmox: newProxmox(conf.Nodes, &stage), BootAfter: bootTime,
 		Daemons: sim.Config{Software: "simulated", Traffic: model.Cluster{}.Traffic().Every, Seed: 1},
 		Path: func(from, to uint32, link int, since time.Duration) simnet.Link {
 			return rules[direction{from, to, link}](since)
@@ -79,7 +85,7 @@ func New(c Config) (*Demo, error) {
 		return nil, err
 	}
 
-	nodes := cluster.Conf().Nodes
+	nodes := conf.Nodes
 	for _, from := range nodes {
 		for _, to := range nodes {
 			for link := range from.Addrs {
@@ -89,19 +95,20 @@ func New(c Config) (*Demo, error) {
 	}
 
 	c.Node = cmp.Or(c.Node, nodes[0].Name)
-	d := &Demo{
-		config: c, stage: stage, cluster: cluster, token: cluster.Conf().Timeouts().Token,
-		agents: map[string]*agent.Agent{}, pve: newPVE(nodes, stage),
-	}
+	d := &Demo{config: c, stage: stage, cluster: cluster, token: conf.Timeouts().Token}
 	if d.tour() != nil {
 		d.dir = filepath.Join(os.TempDir(), "quorumwatch-demo-"+rand.Text())
 	}
 
+	var names []string
 	for _, n := range cluster.Nodes {
-		d.addAgent(n)
+		d.configure(n)
+		if names = append(names, n.Name); n.Name == c.Node {
+			d.shown = n
+		}
 	}
-	if d.agents[c.Node] == nil {
-		return nil, fmt.Errorf("node %q: want one of %s", c.Node, strings.Join(slices.Sorted(maps.Keys(d.agents)), ", "))
+	if d.shown == nil {
+		return nil, fmt.Errorf("node %q: want one of %s", c.Node, strings.Join(names, ", "))
 	}
 	return d, nil
 }
@@ -126,10 +133,14 @@ type direction struct {
 	link     int
 }
 
-func (d *Demo) addAgent(n *simulation.Node) {
+// configure gives the agents of a node their settings.
+func (d *Demo) configure(n *simulation.Node) {
 	c := &n.Config
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
-	c.Proxmox = d.pve.node(n.Node, d.cluster.Driver.Daemon(n.ID))
+	n.Prepare = func(c *agent.Config) {
+		files := pmxcfs.New(d.cluster.Proxmox.Host(n.ID))
+		c.Proxmox = proxmox.NewFollower(proxmox.Feed{Reader: &pve{files, d.cluster.Conf().Nodes, &d.stage}})
+	}
 
 	// Each link, the device's path and the guests have a port of their own.
 	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device, Users: &checker.LinkUsers{StorageKnown: true}}
@@ -144,13 +155,22 @@ func (d *Demo) addAgent(n *simulation.Node) {
 	if d.tour() != nil {
 		c.Settings.Receivers = []alerts.Config{d.inbox.receiver()}
 	}
-
-	n.Agent = agent.New(*c)
-	d.agents[n.Name] = n.Agent
 }
 
-// Report returns the newest report of the node that is shown.
-func (d *Demo) Report() *checker.Report { return d.agents[d.config.Node].Report() }
+// Report returns the newest report of the node that is shown, or nil before the first. It gets old while that node is off.
+func (d *Demo) Report() *checker.Report {
+	if r := reportOf(d.shown); r != nil {
+		d.newest.Store(r)
+	}
+	return d.newest.Load()
+}
+
+func reportOf(n *simulation.Node) *checker.Report {
+	if a := n.Agent(); a != nil {
+		return a.Report()
+	}
+	return nil
+}
 
 // Caption describes what the script does at a time.
 func (d *Demo) Caption(now time.Time) string {
@@ -202,33 +222,4 @@ func (d *Demo) Run(ctx context.Context) error {
 		})
 	}
 	return group.Wait()
-}
-
-// messagesPath is where a tour serves its messages.
-const messagesPath = "/messages"
-
-// Handler serves the node that is shown at the root, and each node below /nodes/NAME.
-func (d *Demo) Handler() http.Handler {
-	mux := http.NewServeMux()
-	for name, a := range d.agents {
-		prefix := "/nodes/" + name
-		mux.Handle(prefix+"/", http.StripPrefix(prefix, a.Handler()))
-	}
-	if d.tour() != nil {
-		mux.Handle("GET "+messagesPath, &d.inbox)
-	}
-	mux.Handle("/", d.agents[d.config.Node].Handler())
-	return web.Narrated(mux, func() web.Story { return d.story(time.Now()) })
-}
-
-// story tells what the script does at a time, and what it does next.
-func (d *Demo) story(now time.Time) web.Story {
-	s := web.Story{Nodes: "/nodes/"}
-	s.Now, s.Next = d.stage.course.tell(now.Sub(d.cluster.Start))
-
-	if all := d.Messages(); len(all) > 0 {
-		s.Message, _, _ = strings.Cut(all[len(all)-1], "\n")
-		s.Messages = messagesPath
-	}
-	return s
 }

@@ -49,12 +49,10 @@ func (d *Demo) setDevicePaths() time.Duration {
 	since := time.Since(d.cluster.Start)
 	scene, next := deviceScenes().at(since)
 
-	d.cluster.Driver.Do(func(c *sim.Cluster) {
-		for _, n := range d.cluster.Conf().Nodes {
-			site := siteOf(n)
-			c.SetDevicePath(n.ID, sim.DevicePath{Down: site == scene.deviceLost, Delay: delays(site, siteC)})
-		}
-	})
+	for _, n := range d.cluster.Nodes {
+		site := siteOf(n.Node)
+		n.SetDevicePath(sim.DevicePath{Down: site == scene.deviceLost, Delay: delays(site, siteC)})
+	}
 
 	return next - since
 }

@@ -41,7 +41,7 @@ func TestDeviceStory(t *testing.T) {
 			if own := r.Device.Node(r.Node.ID); r.Standing.State != step.standing || own.Reaches != step.reaches || r.Quorum.Quorate != step.quorate {
 				t.Errorf("at %v: %s (%s), %+v, quorate %v", step.at, r.Standing.State, r.Standing.Reason, own, r.Quorum.Quorate)
 			}
-			if !d.agents["b1"].Report().Quorum.Quorate {
+			if !reportOf(d.cluster.Node(3)).Quorum.Quorate {
 				t.Errorf("at %v: b1 has no quorum", step.at)
 			}
 		}

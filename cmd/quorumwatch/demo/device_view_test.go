@@ -53,8 +53,8 @@ func TestStandingFollowsHeuristics(t *testing.T) {
 		d.cluster.Driver.Do(func(c *sim.Cluster) { c.FailHeuristics(1, true) })
 		time.Sleep(9 * time.Second)
 
-		for name, a := range d.agents {
-			s := a.Report().Standing
+		for _, n := range d.cluster.Nodes {
+			name, s := n.Name, reportOf(n).Standing
 			if !slices.Equal(s.Present.HeuristicsFail, []uint32{1}) {
 				t.Errorf("%s: the heuristics fail on %v", name, s.Present.HeuristicsFail)
 			}

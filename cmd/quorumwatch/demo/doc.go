@@ -6,6 +6,6 @@
 // cluster has three sites, or three nodes in one room. Only the month before a tour is invented. Another tour shows a
 // line that gets worse, on the cluster of the script.
 //
-// The reports are not scripted: the agents measure the simulated network as they would a real one, and the daemons lose
-// their token by the rules of Totem.
+// The reports are not scripted: the agents measure the simulated network as they would a real one, the daemons lose
+// their token by the rules of Totem, and HA renews a watchdog only when the ring has delivered its write.
 package demo

@@ -2,135 +2,57 @@ package demo
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
-// pve simulates Proxmox VE: it holds the files written by its nodes.
+const (
+	// unmanaged is the number of a node's guests that HA does not manage.
+	unmanaged = 2
+
+	// bootTime is how long a node that is fenced stays away.
+	bootTime = 45 * time.Second
+)
+
+// newProxmox returns the Proxmox VE of a stage. The first node is the manager.
+func newProxmox(nodes []corosync.Node, s *stage) *pvesim.Cluster {
+	config := pvesim.Config{Name: "demo", Manager: nodes[0].ID, Start: time.Now(), Rand: rand.New(rand.NewPCG(1, 1))}
+
+	for _, n := range nodes {
+		// Without an address, a question about a migration would ask this machine's resolver.
+		config.Nodes = append(config.Nodes, pvesim.Node{ID: n.ID, Name: n.Name, Addr: addrOf(n, 0)})
+		for k := range s.guests[n.Name] {
+			config.Guests = append(config.Guests, pvesim.Guest{ID: 100 + len(config.Guests), Node: n.ID, HA: k >= unmanaged})
+		}
+	}
+	return pvesim.New(config)
+}
+
+// pve reads the files of the simulated Proxmox VE, and adds what these lack: sizes, rules and the settings for migrations.
 type pve struct {
+	proxmox.Reader
 	nodes []corosync.Node
-	stage stage
-	mu    sync.Mutex
-	lrms  map[string]proxmox.LRM
+	stage *stage
 }
 
-func newPVE(nodes []corosync.Node, s stage) *pve {
-	return &pve{nodes: nodes, stage: s, lrms: map[string]proxmox.LRM{}}
-}
+// Read implements proxmox.Reader.
+func (p *pve) Read(ctx context.Context) proxmox.Snapshot {
+	s := p.Reader.Read(ctx)
 
-// pveEvery is the interval at which a node reads the files of the demo.
-const pveEvery = time.Second
-
-// unmanaged is the number of a node's guests that HA does not manage.
-const unmanaged = 2
-
-// write starts a round of a node's LRM if one is due, and returns the states written by all LRMs.
-func (p *pve) write(node string, phase time.Duration, now time.Time) []proxmox.LRM {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l := p.lrms[node]
-	if round := now.Add(-phase).Truncate(proxmox.LRMRound).Add(phase); l.Stamp.Before(round) {
-		l = proxmox.LRM{Node: node, State: "wait_for_agent_lock", Mode: "active", Stamp: now.Truncate(time.Second)}
-		if n := p.stage.guests[node]; n > 0 {
-			l.State, l.Lock, l.Active = "active", l.Stamp, n-unmanaged
-		}
-		p.lrms[node] = l
-	}
-	var all []proxmox.LRM
-	for _, n := range p.nodes {
-		if l, ok := p.lrms[n.Name]; ok {
-			all = append(all, l)
-		}
-	}
-	return all
-}
-
-// node returns the view of one node: the current state with quorum, an old one without.
-func (p *pve) node(n corosync.Node, daemon agent.Daemon) *pveNode {
-	out := &pveNode{pve: p, node: n, daemon: daemon}
-	out.latest.Store(&proxmox.Snapshot{})
-	return out
-}
-
-// pveNode is an agent.Proxmox.
-type pveNode struct {
-	pve    *pve
-	node   corosync.Node
-	daemon agent.Daemon
-	latest atomic.Pointer[proxmox.Snapshot]
-}
-
-// Latest implements agent.Proxmox.
-func (n *pveNode) Latest() proxmox.Snapshot { return *n.latest.Load() }
-
-// Run implements agent.Proxmox.
-func (n *pveNode) Run(ctx context.Context) error {
-	ticker := time.NewTicker(pveEvery)
-	defer ticker.Stop()
-	var seen []proxmox.LRM
-	for {
-		now, status := time.Now(), n.daemon.Status()
-		if status.Quorum.Quorate {
-			seen = n.pve.write(n.node.Name, time.Duration(n.node.ID)*2*time.Second, now)
-		}
-		s := n.snapshot(now, status, seen)
-		n.latest.Store(&s)
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
-	}
-}
-
-// snapshot returns the content of pmxcfs on this node.
-func (n *pveNode) snapshot(now time.Time, status corosync.Status, seen []proxmox.LRM) proxmox.Snapshot {
-	s := proxmox.Snapshot{
-		At: now, View: n.node.Name, Standalone: proxmox.No, ClusterName: "demo",
-		Quorate: proxmox.TriOf(status.Quorum.Known && status.Quorum.Quorate),
-		HA:      proxmox.HA{State: proxmox.HAArmed, Master: n.pve.nodes[0].Name, LRMs: seen},
-	}
-	s.Migration.Known, s.Migration.Network = true, n.pve.stage.migration
-	if !n.pve.stage.migration.IsValid() {
+	s.Migration = proxmox.MigrationConfig{Known: true, Network: p.stage.migration}
+	if !p.stage.migration.IsValid() {
 		s.Migration.Limit = int64(migrationLimit)
 	}
-	for part := range proxmox.PartCount {
-		s.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: now, View: n.node.Name}
-	}
-	s.Origins[proxmox.PartConf] = proxmox.Origin{}
-	s.Views = []proxmox.View{{Source: proxmox.FromFiles, Node: n.node.Name, Quorate: s.Quorate}}
-	s.Watchdog = proxmox.Watchdog{Active: proxmox.TriOf(n.pve.stage.guests[n.node.Name] > 0), Mux: proxmox.Yes}
-	for _, l := range seen {
-		if l.Node == s.HA.Master {
-			s.HA.CRMStamp = l.Stamp
-		}
-	}
-	id := 100
-	for _, other := range n.pve.nodes {
-		online := slices.ContainsFunc(status.Members, func(m corosync.Member) bool { return m.ID == other.ID && m.Joined })
-		s.Nodes = append(s.Nodes, proxmox.Node{
-			ID: other.ID, Name: other.Name, Local: other.ID == n.node.ID, Online: proxmox.TriOf(online),
-			IP: addrOf(other, 0), // Without it, a question about a migration would ask this machine's resolver.
-		})
-		for i := range n.pve.stage.guests[other.Name] {
-			g := proxmox.Guest{ID: id, Kind: proxmox.VM, Node: other.Name, Running: proxmox.Yes}
-			s.Guests = append(s.Guests, g)
-			if i >= unmanaged {
-				s.Services = append(s.Services, proxmox.Service{SID: g.SID(), Node: other.Name, State: "started"})
-			}
-			id++
-		}
-	}
-	rule, affinity := n.pve.hostsOnly(s.Services)
-	s.Rules, s.Inventory = []proxmox.Rule{rule}, inventory
-	s.Placement, s.PlacedAt, s.HAVersion = n.pve.placementOf(&s), now, "5.2.0"
+
+	rule, affinity := p.hostsOnly(s.Services)
+	s.Rules, s.Inventory, s.HAVersion, s.GuestGroups = []proxmox.Rule{rule}, inventory, "5.2.0", nil
+	s.Placement, s.PlacedAt = p.placementOf(&s), s.At
 	s.Placement.Affinities = []placement.Affinity{affinity}
 	return s
 }

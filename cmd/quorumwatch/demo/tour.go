@@ -47,21 +47,21 @@ func sitesPlot() plot {
 	}
 }
 
-// fault is what happens to the packets between some nodes and all others, in addition to their delay.
-type fault struct {
+// impairment is what happens to the packets between some nodes and all others, in addition to their delay.
+type impairment struct {
 	nodes []string
 	rules func(link int, since time.Duration) simnet.Link
 }
 
 // steady returns a fault that is the same on all links, and does not change.
-func steady(nodes []string, l simnet.Link) fault {
-	return fault{nodes, func(int, time.Duration) simnet.Link { return l }}
+func steady(nodes []string, l simnet.Link) impairment {
+	return impairment{nodes, func(int, time.Duration) simnet.Link { return l }}
 }
 
 // step is one part of a tour. Unlike a scene, it waits for the agents.
 type step struct {
 	text  string
-	fault fault
+	fault impairment
 
 	begin func(*Demo) error // It may be nil.
 	until func(*Demo) bool  // The step waits for this; with nil it does not wait.
@@ -153,8 +153,8 @@ func (d *Demo) cureIsSent() bool {
 
 // isSafe reports whether all agents say Safe, and have no open incident.
 func (d *Demo) isSafe() bool {
-	for _, a := range d.agents {
-		r := a.Report()
+	for _, n := range d.cluster.Nodes {
+		r := reportOf(n)
 		if r == nil || r.Standing == nil || r.Standing.State != checker.Safe || len(r.Incidents) > 0 {
 			return false
 		}

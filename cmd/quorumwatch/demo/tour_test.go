@@ -104,7 +104,8 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 
 // checkTolerated checks that the page of each node has the fault, its chart and the change, and the month its line.
 func checkTolerated(t *testing.T, d *Demo) {
-	for name := range d.agents {
+	for _, n := range d.cluster.Nodes {
+		name := n.Name
 		page := ask(d, "/nodes/"+name+"/")
 		for _, want := range []string{"Safe. ", "The fault has not ended", "Loss, up to", "corosync.conf changed"} {
 			if !strings.Contains(page, want) {

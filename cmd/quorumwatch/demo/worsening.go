@@ -22,8 +22,8 @@ const (
 )
 
 // badLine returns jitter that grows on link 0 to site b, with a loss there, and with a state of link 1.
-func badLine(loss float64, spare simnet.Link) fault {
-	return fault{[]string{"b1", "b2"}, func(link int, since time.Duration) simnet.Link {
+func badLine(loss float64, spare simnet.Link) impairment {
+	return impairment{[]string{"b1", "b2"}, func(link int, since time.Duration) simnet.Link {
 		if link == 1 {
 			return spare
 		}
@@ -33,8 +33,7 @@ func badLine(loss float64, spare simnet.Link) fault {
 	}}
 }
 
-// worseningSteps returns the steps of that tour. It cannot take the emergency step, because a simulated daemon cannot
-// change its timers while it runs. So link 1 returns before a real watchdog would expire.
+// worseningSteps returns the steps of that tour. Link 1 returns before a watchdog can expire.
 func worseningSteps() []step {
 	healthy, dead := simnet.Link{}, simnet.Link{Down: true}
 

@@ -88,8 +88,11 @@ func checkSights(t *testing.T, d *Demo, sights []sight) {
 		states, shown := map[string][]checker.Safety{}, map[string][]string{}
 
 		for ; int(tour.present.Load()) == n; time.Sleep(time.Second) {
-			for name, a := range d.agents {
-				r := a.Report()
+			for _, node := range d.cluster.Nodes {
+				name, r := node.Name, reportOf(node)
+				if r == nil {
+					t.Fatalf("step %d: %s was fenced", n, name)
+				}
 				states[name] = slices.Compact(append(states[name], r.Standing.State))
 				shown[name] = append(shown[name], statusOf(t, r))
 
@@ -102,7 +105,6 @@ func checkSights(t *testing.T, d *Demo, sights []sight) {
 		took, sent := time.Since(begun), d.Messages()[before:]
 		t.Logf("%s: %v\n%s", tour.steps[n].text, took, strings.Join(sent, "\n"))
 
-		// The demo's HA does not wait for its writes. A real one must survive the time on the last link, too.
 		if took > patience || n == onLastLink && took > proxmox.MaxFreeze {
 			t.Errorf("step %d took %v", n, took)
 		}
@@ -110,7 +112,7 @@ func checkSights(t *testing.T, d *Demo, sights []sight) {
 			t.Errorf("step %d: %d messages, which lack %q", n, len(sent), lacks)
 		}
 
-		for name := range d.agents {
+		for name := range states {
 			was, texts := states[name], shown[name]
 			if was[len(was)-1] != want.ends || want.exact && slices.Index(was, want.ends) != len(was)-1 {
 				t.Errorf("step %d: %s was %v, want %v", n, name, was, want.ends)

@@ -1,22 +1,21 @@
-// Package simulation connects whole agents to a simulated network (probe/simnet) and to simulated Corosync daemons
-// (corosync/sim). One function describes the paths, so the probes and Corosync's packets meet the same faults.
+// Package simulation connects whole agents to a simulated network (probe/simnet), to simulated Corosync daemons
+// (corosync/sim) and to a simulated Proxmox VE (proxmox/pvesim). One function describes the paths, so the probes and
+// Corosync's packets meet the same faults. HA's writes wait for that ring, so its nodes are fenced when real ones would be.
 //
 // The demo runs such a cluster in real time, and the tests run it in the virtual time of testing/synctest.
 package simulation
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -24,6 +23,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // Config describes a Cluster.
@@ -42,17 +42,23 @@ type Config struct {
 	// Daemons needs no Corosync and no Start. Without a Path of its own, it follows the one above.
 	Daemons sim.Config
 	Step    time.Duration // The daemons advance this often. Zero means sim.DefaultStep.
+
+	Proxmox   *pvesim.Cluster // It may be nil.
+	BootAfter time.Duration   // A node that is fenced takes this long to boot. Zero means that it stays off.
 }
 
-// Cluster is a simulated cluster. It does nothing until Run, or until its user runs the Driver and the agents.
+// Cluster is a simulated cluster. It does nothing until Run, or until its user runs the Driver, the agents and StepHA.
 type Cluster struct {
 	Start  time.Time
 	Net    *simnet.Net
 	Driver *sim.Driver
 	Nodes  []*Node // in the order of corosync.conf
 
+	Proxmox *pvesim.Cluster // It may be nil.
+
 	config Config
 	conf   atomic.Pointer[conf]
+	failed chan error // It has the first error of an agent.
 }
 
 // conf is a corosync.conf.
@@ -61,32 +67,28 @@ type conf struct {
 	parsed *corosync.Config
 }
 
-// Node is one host of a Cluster.
-type Node struct {
-	corosync.Node
-	Host *simnet.Host
-
-	// Config connects an agent to the host and its daemon, with the default settings. The user adds the rest, and makes
-	// the Agent from it.
-	Config agent.Config
-	Agent  *agent.Agent // It is nil while the node has none.
-
-	addrs map[int]netip.Addr // by link
-}
-
 // New returns a cluster whose daemons have formed their ring.
 func New(config Config) (*Cluster, error) {
-	c := &Cluster{Start: time.Now(), Net: simnet.New(config.Seed), config: config}
+	c := &Cluster{Start: time.Now(), Net: simnet.New(config.Seed), Proxmox: config.Proxmox, config: config, failed: make(chan error, 1)}
 	c.Net.Polled = true // as real sockets are
 
-	conf, daemons, err := c.load(config.Conf)
+	parsed, err := corosync.Parse(config.ConfFile, strings.NewReader(config.Conf))
 	if err != nil {
 		return nil, err
 	}
-	c.conf.Store(conf)
+	c.conf.Store(&conf{config.Conf, parsed})
+
+	config.Daemons.Corosync, config.Daemons.Start = parsed, c.Start
+	if config.Daemons.Path == nil {
+		config.Daemons.Path = c.daemonPath()
+	}
+	daemons, err := sim.New(config.Daemons)
+	if err != nil {
+		return nil, err
+	}
 	c.Driver = sim.NewDriver(daemons, config.Step)
 
-	for _, n := range conf.parsed.Nodes {
+	for _, n := range parsed.Nodes {
 		if err := c.addNode(n); err != nil {
 			return nil, err
 		}
@@ -94,55 +96,37 @@ func New(config Config) (*Cluster, error) {
 	for _, from := range c.Nodes {
 		for _, to := range c.Nodes {
 			for link, addr := range from.addrs {
-				c.Net.Script(addr, to.addrs[link], func(since time.Duration) simnet.Link { return config.Path(from.ID, to.ID, link, since) })
+				c.Net.Script(addr, to.addrs[link], func(since time.Duration) simnet.Link { return c.Path(from, to, link, since) })
 			}
 		}
 	}
 	return c, nil
 }
 
-// load parses a corosync.conf, and returns daemons that run with it.
-func (c *Cluster) load(text string) (*conf, *sim.Cluster, error) {
-	parsed, err := corosync.Parse(c.config.ConfFile, strings.NewReader(text))
-	if err != nil {
-		return nil, nil, err
-	}
-
-	config := c.config.Daemons
-	config.Corosync, config.Start = parsed, time.Now()
-	if config.Path == nil {
-		config.Path = c.daemonPath()
-	}
-
-	daemons, err := sim.New(config)
-	return &conf{text, parsed}, daemons, err
+// Path returns the state of one direction of a link. Nothing passes while one of its ends has no power.
+func (c *Cluster) Path(from, to *Node, link int, since time.Duration) simnet.Link {
+	l := c.config.Path(from.ID, to.ID, link, since)
+	l.Down = l.Down || !from.HasPower() || !to.HasPower()
+	return l
 }
 
 // MinJitter is by how much the delay of Corosync's packets varies at least. Without any jitter, two rings can fail to
 // merge in lockstep for ever.
 const MinJitter = 100 * time.Microsecond
 
-// daemonPath returns the network of the daemons. The stored results of the scorecard depend on the order of its draws.
+// daemonPath returns the network of the daemons.
 func (c *Cluster) daemonPath() sim.Path {
 	random := rand.New(rand.NewPCG(c.config.Seed, 0x72696e67))
 
 	return func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
-		l := ForCorosync(c.config.Path(from, to, link, at.Sub(c.Start)))
+		l := c.Path(c.Node(from), c.Node(to), link, at.Sub(c.Start)).ForFlow(corosync.DefaultPort, corosync.DefaultPort)
 		arrives := random.Float64() >= l.Loss && !l.Down
 		return l.Delay + time.Duration(random.Float64()*float64(l.Jitter+MinJitter)), arrives
 	}
 }
 
-// ForCorosync returns what a link does to Corosync's packets. The result has only Delay, Jitter, Loss and Down.
-func ForCorosync(l simnet.Link) simnet.Link {
-	if l.Flow != nil && !l.Flow(corosync.DefaultPort, corosync.DefaultPort) {
-		l.Loss, l.Down = 0, false
-	}
-	return simnet.Link{Delay: l.Queue + l.Delay, Jitter: l.Jitter, Loss: l.Loss + l.Overflow, Down: l.Down}
-}
-
 func (c *Cluster) addNode(of corosync.Node) error {
-	n := &Node{Node: of, addrs: map[int]netip.Addr{}}
+	n := &Node{Node: of, cluster: c, addrs: map[int]netip.Addr{}}
 
 	var own []netip.Addr
 	for _, link := range slices.Sorted(maps.Keys(of.Addrs)) {
@@ -155,8 +139,9 @@ func (c *Cluster) addNode(of corosync.Node) error {
 
 	n.Host = c.Net.Host(n.Name, own...)
 	daemon := c.Driver.Daemon(n.ID)
+	n.daemon = &stallingDaemon{Daemon: daemon, gate: &n.gate}
 	n.Config = agent.Config{
-		Hostname: n.Name, Daemon: daemon,
+		Hostname: n.Name, Daemon: n.daemon,
 		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
 		ReadConf:   func() (string, []byte, error) { return c.config.ConfFile, []byte(c.Text()), nil },
 		Probe:      agent.Probe{Network: n.Host, NewPacer: n.Host.NewPacer, Port: probe.DefaultPort, Wall: n.Host.Wall, Knock: c.knock(n.ID, daemon.Knock)},
@@ -186,35 +171,64 @@ func (c *Cluster) Text() string { return c.conf.Load().text }
 // Conf returns what that text says.
 func (c *Cluster) Conf() *corosync.Config { return c.conf.Load().parsed }
 
-// Run runs the daemons and the Agent of every node, until ctx ends or an agent fails.
-func (c *Cluster) Run(ctx context.Context) error {
-	group, ctx := errgroup.WithContext(ctx)
+// HAStep is how often Run calls StepHA.
+const HAStep = 100 * time.Millisecond
 
-	group.Go(func() error { return c.Driver.Run(ctx) })
+// Run runs the daemons, HA and an agent on every node, until ctx ends or an agent fails.
+func (c *Cluster) Run(ctx context.Context) error {
+	ctx, stop := context.WithCancel(ctx)
+	var driving sync.WaitGroup
+	defer driving.Wait()
+	defer stop()
+
+	driving.Go(func() { _ = c.Driver.Run(ctx) })
 	for _, n := range c.Nodes {
-		group.Go(func() error { return n.Agent.Run(ctx) })
+		n.StartAgent()
 	}
-	return group.Wait()
+
+	for tick := time.NewTicker(HAStep); ctx.Err() == nil && len(c.failed) == 0; {
+		select {
+		case <-ctx.Done():
+		case <-tick.C:
+			c.StepHA()
+		}
+	}
+	return c.Close()
 }
 
-// Reload gives all daemons and agents another corosync.conf, which must have the same nodes.
+// Close ends all agents, and returns the first error that any agent has had.
+func (c *Cluster) Close() error {
+	for _, n := range c.Nodes {
+		n.StopAgent()
+	}
+	if c.Proxmox != nil {
+		c.Proxmox.Close()
+	}
+	for _, n := range c.Nodes {
+		n.AwaitAgent()
+	}
+
+	select {
+	case err := <-c.failed:
+		return err
+	default:
+		return nil
+	}
+}
+
+// Reload gives all daemons and agents another corosync.conf, as sim.Cluster.Reload describes.
 func (c *Cluster) Reload(text string) error {
-	conf, daemons, err := c.load(text)
+	parsed, err := corosync.Parse(c.config.ConfFile, strings.NewReader(text))
+	if err == nil {
+		c.Driver.Do(func(daemons *sim.Cluster) { err = daemons.Reload(parsed) })
+	}
 	if err != nil {
 		return err
 	}
 
-	isNew := func(n corosync.Node) bool { return c.Node(n.ID) == nil }
-	if nodes := conf.parsed.Nodes; len(nodes) != len(c.Nodes) || slices.ContainsFunc(nodes, isNew) {
-		return errors.New("a node was added or removed, and that cannot be simulated")
-	}
-
-	c.conf.Store(conf)
-	c.Driver.Replace(daemons)
+	c.conf.Store(&conf{text, parsed})
 	for _, n := range c.Nodes {
-		if n.Agent != nil {
-			n.Agent.Reload(n.Agent.Settings())
-		}
+		n.RereadConf()
 	}
 	return nil
 }

@@ -53,6 +53,9 @@ func only() map[string][]string {
 		"probe":    {"probe/size", "probe/stamp", "probe/stats"},
 		"proxmox":  {"corosync/logs", "proxmox/placement"},
 
+		// The simulation is the reference for the agents.
+		"proxmox/pvesim": {"corosync/logs"},
+
 		// No receiver imports another one.
 		"alerts/*": {"alerts", "alerts/message", "checker/..."},
 	}
@@ -78,7 +81,7 @@ func allowedLibraries() map[string][]string {
 		"golang.org/x/crypto":   {"cmd/quorumwatch/hub/store"},
 		"golang.org/x/net":      {"probe/echo", "probe/udp", "alerts/*", "cmd/quorumwatch/agent"},
 		"golang.org/x/oauth2":   {"cmd/quorumwatch/hub"},
-		"golang.org/x/sync":     {"cmd/quorumwatch/agent", "cmd/quorumwatch/demo", "cmd/quorumwatch/simulation", "corosync/lab", "corosync/lab/*", "cmd/quorumlab/agents"},
+		"golang.org/x/sync":     {"cmd/quorumwatch/agent", "cmd/quorumwatch/demo", "corosync/lab", "corosync/lab/*", "cmd/quorumlab/agents"},
 		"golang.org/x/term":     {"cmd/quorumwatch"},
 		"golang.org/x/text":     {"cmd/quorumwatch", "checker/explain/logfiles"},
 

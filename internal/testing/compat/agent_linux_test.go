@@ -12,7 +12,7 @@ import (
 
 // TestAgentsSideBySide: a cluster can be upgraded one node at a time.
 func TestAgentsSideBySide(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	t.Parallel()
 
 	// Nodes take turns by their ids, so each version is the first once.

@@ -21,7 +21,7 @@ type results map[string]any
 // TestMeanings: exit statuses, JSON values and label values are those of the last release, unless its corrected.txt
 // says why that was wrong.
 func TestMeanings(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	t.Parallel()
 
 	last := lastRelease(t)

@@ -19,15 +19,15 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestNewRuns records about 25 runs in each cluster, and judges them. A night has one cluster.
+// TestNewRuns records about 25 runs in each cluster, and judges them.
 func TestNewRuns(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 	lab.Require(t)
 	if err := lab.CheckQdevice(); err != nil {
 		t.Fatal(err)
 	}
 
-	recordAndJudge(t, tier.InTurn(t, 1, Clusters()), 0, "")
+	recordAndJudge(t, Clusters(), 0, "")
 }
 
 // recordAndJudge plays faults in each cluster. The clusters have the numbers from first on, which go into their seeds.
@@ -46,7 +46,7 @@ func recordAndJudge(t *testing.T, clusters []lab.Spec, first int, pmxcfs string)
 		})
 	}
 
-	if tier.IsWhole(t) {
+	if tier.IsMeasurement(t) {
 		judgeAll(t, runs)
 	} else {
 		judgeNew(t, runs)

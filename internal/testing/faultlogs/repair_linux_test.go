@@ -20,7 +20,7 @@ var pmxcfsPath = flag.String("pmxcfs", "pmxcfs", "the `program` behind /etc/pve"
 
 // TestNewRunsOfHosts records about 100 runs of nodes with pmxcfs, and judges them.
 func TestNewRunsOfHosts(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 	lab.Require(t)
 
 	recordAndJudge(t, HostClusters(), len(Clusters()), program(t, *pmxcfsPath))

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // Life is a cluster, and all that happens to it.
@@ -40,7 +42,7 @@ func (s Setup) String() string {
 }
 
 // PVE returns the Proxmox VE of a setup at its beginning, or nil if it has none.
-func (s Setup) PVE(now time.Time) *scenario.PVE {
+func (s Setup) PVE(now time.Time) *pvesim.Cluster {
 	if !s.HA {
 		return nil
 	}
@@ -61,7 +63,7 @@ func (s Setup) without(nodes []uint32) []uint32 {
 
 // Step is a fault with its repair, or a piece of planned work.
 type Step struct {
-	Fault scenario.Fault
+	Fault scenario.Failure
 	Lasts time.Duration
 
 	// Work is done in place of a fault. Only Removal follows one.
@@ -182,7 +184,7 @@ func (g generator) fault() Step {
 		{Fault: c.Isolate(node), Lasts: lasts},
 		{Fault: c.Isolate(node), Lasts: 3 * time.Second}, // The split does not come.
 		{Fault: c.PowerOff(node), Lasts: lasts},
-		{Fault: c.Stop(scenario.CorosyncKilled, node[0]), Lasts: lasts},
+		{Fault: c.Stop(fault.CorosyncKilled, node[0]), Lasts: lasts},
 	}
 	if c.Links > 1 {
 		steps = append(steps, Step{Fault: c.Between(node, g.setup.without(node), g.IntN(c.Links), 1), Lasts: lasts})
@@ -192,7 +194,7 @@ func (g generator) fault() Step {
 		steps = append(steps, Step{Fault: c.Between(siteA, g.setup.without(siteA), scenario.AllLinks, 1), Lasts: lasts})
 	}
 	if c.Device != nil {
-		steps = append(steps, Step{Fault: c.Stop(scenario.Qnetd, 0), Lasts: lasts})
+		steps = append(steps, Step{Fault: c.Stop(fault.QnetdStopped, 0), Lasts: lasts})
 	}
 	return pick(g, steps...)
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // observeFor is how long after the beginning of a fault its telling is compared. By then each side has settled.
@@ -42,7 +44,7 @@ type Fresh struct {
 }
 
 // Observe plays the fault of a step on fresh agents.
-func Observe(w World, pve *scenario.PVE, setup Setup, s Step) Fresh {
+func Observe(w World, pve *pvesim.Cluster, setup Setup, s Step) Fresh {
 	p := player{Life: Life{Setup: setup}, world: w, pve: pve}
 	p.watch = scenario.NewWatch(w, pve, setup.Cluster)
 	p.watch.Idle(time.Second)
@@ -75,8 +77,8 @@ func (p *player) strike(s Step) Telling {
 }
 
 // sideOf names the side of a fault that a node is on.
-func sideOf(f scenario.Fault, node uint32) string {
-	if len(f.Paths) > 0 && f.Paths[0].Link == scenario.AllLinks && slices.Contains(f.Paths[0].A, node) {
+func sideOf(f scenario.Failure, node uint32) string {
+	if paths := f.OnPaths(); len(paths) > 0 && paths[0].Link == fault.AllLinks && slices.Contains(paths[0].Nodes, node) {
 		return "the near side"
 	}
 	return "the cluster"

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // World is a scenario.World in which an administrator can work.
@@ -36,7 +37,7 @@ type World interface {
 type player struct {
 	Life
 	world World
-	pve   *scenario.PVE
+	pve   *pvesim.Cluster
 	fresh func(Step) Fresh
 
 	// watch and step belong to the present step.
@@ -62,7 +63,7 @@ const (
 )
 
 // Play plays a life in a world that has its setup. fresh returns what Observe has found for a step with a fault.
-func Play(w World, pve *scenario.PVE, l Life, fresh func(Step) Fresh) Result {
+func Play(w World, pve *pvesim.Cluster, l Life, fresh func(Step) Fresh) Result {
 	p := player{Life: l, world: w, pve: pve, fresh: fresh, result: Result{Tally: Tally{Lives: 1}}}
 	p.healthy = fresh(l.Steps[slices.IndexFunc(l.Steps, Step.IsFault)]).Healthy
 

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -20,10 +21,10 @@ func ForRealNodes(seed uint64) Life {
 	c := scenario.Cluster{Sites: []int{2, 2}, Links: 1, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}}
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 52)), setup: Setup{Cluster: c}}
 
-	pairs := [][]scenario.Fault{
-		{c.Isolate([]uint32{3}), c.Stop(scenario.CorosyncKilled, 3)},
+	pairs := [][]scenario.Failure{
+		{c.Isolate([]uint32{3}), c.Stop(fault.CorosyncKilled, 3)},
 		{c.Isolate([]uint32{2}), c.PowerOff([]uint32{4})},
-		{c.Between([]uint32{1, 2}, []uint32{3, 4}, scenario.AllLinks, 1), c.Stop(scenario.Qnetd, 0)},
+		{c.Between([]uint32{1, 2}, []uint32{3, 4}, scenario.AllLinks, 1), c.Stop(fault.QnetdStopped, 0)},
 	}
 	works := []Step{{Work: Reboot, Node: 2}, {Work: RestartAgent, Node: 3}, {Work: RestartCorosync, Node: 4}}
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -20,7 +21,7 @@ func (p *player) playWork(s Step) {
 		p.watch.Pass(time.Second)
 		p.world.StartAgent(s.Node)
 	case RestartCorosync:
-		p.watch.Strike(p.Cluster.Stop(scenario.CorosyncStopped, s.Node))
+		p.watch.Strike(p.Cluster.Stop(fault.CorosyncStopped, s.Node))
 		p.watch.Pass(2 * time.Second)
 	case StepClock:
 		p.world.StepClock(s.Node, time.Hour*time.Duration(1-2*(p.result.Steps%2)))
@@ -45,7 +46,7 @@ func (p *player) playWork(s Step) {
 func (p *player) shutDown(node uint32) {
 	p.watch.StopHA(node)
 	p.world.StopAgent(node)
-	p.watch.Strike(p.Cluster.Stop(scenario.CorosyncStopped, node))
+	p.watch.Strike(p.Cluster.Stop(fault.CorosyncStopped, node))
 	p.watch.Pass(2 * time.Second)
 	p.watch.Strike(p.Cluster.PowerOff([]uint32{node}))
 }

@@ -25,7 +25,7 @@ const (
 // TestMachine checks the layouts and the package on a whole machine. MACHINE names a folder that keeps Debian's disk between
 // runs, and LAYOUTS, such as "ovs|mesh", selects some layouts.
 func TestMachine(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 
 	if _, err := exec.LookPath(qemu); err != nil {
 		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {

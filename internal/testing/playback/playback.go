@@ -6,14 +6,11 @@
 package playback
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
@@ -22,7 +19,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/corosync/sim"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/player"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -55,20 +53,29 @@ const (
 // Play plays a case.
 func Play(t *testing.T, c Case) (Result, error) { return play(t, c, func(*world) {}) }
 
-// play calls atEnd when the agents have stopped.
+// play calls atEnd at the end of the trace.
 func play(t *testing.T, c Case, atEnd func(*world)) (result Result, err error) {
 	if err := c.check(); err != nil {
 		return result, err
 	}
 
-	synctest.Test(t, func(*testing.T) {
-		w := &world{Case: c, start: time.Now()}
+	w := &world{Case: c}
+	w.inForce = w.due(0)
+
+	config := player.Config{
+		Conf: c.File.Corosync[w.inForce].Text(), Corosync: c.File.Versions["Corosync"], Seed: c.Seed,
+		Delay: func(uint32, uint32) time.Duration { return 0 }, Prepare: w.prepare,
+	}
+	failed := player.Play(t, config, func(_ *testing.T, p *player.Player) {
+		w.Player = p
 		if err = w.run(); err == nil {
 			atEnd(w)
 		}
-		result = w.result
 	})
-	return result, err
+	if failed != nil {
+		return result, fmt.Errorf("with the corosync.conf in the file: %w", failed)
+	}
+	return w.result, err
 }
 
 // check returns why a case cannot be played, or nil.
@@ -101,79 +108,56 @@ func (c Case) length() time.Duration {
 	return c.Trace.At(next)
 }
 
-// world is the simulated cluster. It lives in a synctest bubble.
+// world is the simulated cluster.
 type world struct {
 	Case
-	start   time.Time
-	cluster *simulation.Cluster
+	*player.Player
 
-	mu     sync.Mutex
-	result Result
+	inForce int // It is the number of the present corosync.conf.
+	result  Result
 }
 
 // recorded converts a simulated time to that of the recording.
-func (w *world) recorded(t time.Time) time.Time { return w.Trace.Start.Add(t.Sub(w.start) - warmUp) }
+func (w *world) recorded(t time.Time) time.Time { return w.Trace.Start.Add(t.Sub(w.Start) - warmUp) }
 
-// due returns the number of the corosync.conf that was in force at this time of the recording.
-func (w *world) due() (k int) {
-	for k+1 < len(w.File.Corosync) && !w.File.Corosync[k+1].Since.After(w.recorded(time.Now())) {
+// due returns the number of the corosync.conf that is in force at a time since the start.
+func (w *world) due(since time.Duration) (k int) {
+	for k+1 < len(w.File.Corosync) && !w.File.Corosync[k+1].Since.After(w.Trace.Start.Add(since-warmUp)) {
 		k++
 	}
 	return k
 }
 
 func (w *world) run() error {
-	inForce := w.due()
-	if err := w.build(w.File.Corosync[inForce].Text()); err != nil {
-		return err
+	if w.Node(w.File.Node) == nil {
+		return fmt.Errorf("node %d has made the file, but is not in its corosync.conf", w.File.Node)
 	}
+	w.SetPaths(fault.Script(func(l *simnet.Link, from, to uint32, link int, now time.Duration) { *l = w.link(from, to, link, now) }))
 
-	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer stop()
-
-	running.Go(func() { ended <- w.cluster.Run(ctx) })
-
-	for time.Since(w.start) < warmUp+w.length() {
-		time.Sleep(tick)
-		synctest.Wait()
-		if len(ended) > 0 {
-			return fmt.Errorf("an agent has ended: %w", <-ended)
-		}
+	for w.Now() < warmUp+w.length() {
+		w.Sleep(tick)
 		w.look()
 
-		if k := w.due(); k != inForce {
-			inForce = k
-			if err := w.cluster.Reload(w.File.Corosync[k].Text()); err != nil {
+		if k := w.due(w.Now()); k != w.inForce {
+			w.inForce = k
+			if err := w.Reload(w.File.Corosync[k].Text()); err != nil {
 				return fmt.Errorf("during the trace: %w", err)
 			}
 		}
 	}
+
+	for _, m := range w.Sent() {
+		w.result.Messages = append(w.result.Messages, feedback.Sent(w.recorded(m.Received), w.Case.Receiver, m.Notification))
+	}
 	return nil
 }
 
-// build makes the cluster of a corosync.conf, with its agents.
-func (w *world) build(conf string) (err error) {
-	w.cluster, err = simulation.New(simulation.Config{
-		Conf: conf, ConfFile: "/etc/corosync/corosync.conf", Path: w.link, Seed: w.Seed,
-		Daemons: sim.Config{Software: w.File.Versions["Corosync"], Traffic: time.Second, Seed: w.Seed},
-	})
-	if err != nil {
-		return fmt.Errorf("corosync.conf in the file: %w", err)
-	}
-	if w.cluster.Node(w.File.Node) == nil {
-		return fmt.Errorf("node %d has made the file, but is not in its corosync.conf", w.File.Node)
-	}
+// prepare gives a node the settings of the file.
+func (w *world) prepare(n *simulation.Node) {
+	usual := n.Config.Settings
 
-	for _, n := range w.cluster.Nodes {
-		key := n.Config.Settings.Key
-		n.Config.Software, n.Config.Settings = "playback", w.settings()
-		n.Config.Settings.Key = key
-		n.Agent = agent.New(n.Config)
-	}
-	return nil
+	n.Config.Software, n.Config.StateDir, n.Config.Settings = "playback", "", w.settings(usual.Receivers[0].Notifier)
+	n.Config.Settings.Key = usual.Key
 }
 
 // link returns what a path does to a packet. A node behind a cut cannot tell what it receives, so the way back stands in
@@ -211,19 +195,19 @@ func (w *world) usual(p trace.Path) time.Duration {
 }
 
 // settings returns those of the file, for every node.
-func (w *world) settings() agent.Settings {
+func (w *world) settings(inbox alerts.Notifier) agent.Settings {
 	s := w.File.Settings
 
 	receiver := feedback.Receiver{MinSeverity: checker.Warning, SendResolved: true}
 	if len(s.Receivers) > 0 {
-		receiver = s.Receivers[w.Receiver-1]
+		receiver = s.Receivers[w.Case.Receiver-1]
 	}
 
 	out := agent.Settings{
 		Interval: s.Interval.Duration(), FullSize: s.FullSize, FullSizeInterval: s.FullSizeInterval.Duration(),
 		CutAfter: s.CutAfter.Duration(), FailingLoss: s.FailingLoss, UnusualDelay: s.UnusualDelay.Duration(), Sites: map[string]string{},
 		Receivers: []alerts.Config{{
-			Notifier: w, MinSeverity: receiver.MinSeverity, SendResolved: receiver.SendResolved,
+			Notifier: inbox, MinSeverity: receiver.MinSeverity, SendResolved: receiver.SendResolved,
 			Repeat: receiver.Repeat.Duration(), Everyone: receiver.Everyone,
 		}},
 	}
@@ -240,10 +224,7 @@ func (w *world) settings() agent.Settings {
 
 // look notes the levels and the token losses of the node that has made the file.
 func (w *world) look() {
-	report, status := w.cluster.Node(w.File.Node).Agent.Report(), w.cluster.Driver.Daemon(w.File.Node).Status()
-
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	report, status := w.Report(w.File.Node), w.Driver.Daemon(w.File.Node).Status()
 
 	if report != nil {
 		then := *report
@@ -253,16 +234,4 @@ func (w *world) look() {
 	if lost := w.recorded(status.TokenAt.Lost); !status.TokenAt.Lost.IsZero() && !slices.Contains(w.result.TokenLosses, lost) {
 		w.result.TokenLosses = append(w.result.TokenLosses, lost)
 	}
-}
-
-// String implements alerts.Notifier.
-func (*world) String() string { return "playback" }
-
-// Notify implements alerts.Notifier.
-func (w *world) Notify(_ context.Context, n alerts.Notification) (thread string, err error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-
-	w.result.Messages = append(w.result.Messages, feedback.Sent(w.recorded(time.Now()), w.Receiver, n))
-	return "", nil
 }

@@ -58,8 +58,8 @@ func TestAgentsKeepMessages(t *testing.T) {
 
 	var kept []string
 	played, err := play(t, c, func(w *world) {
-		for _, n := range w.cluster.Nodes {
-			id, a := n.ID, n.Agent
+		for _, n := range w.Nodes {
+			id, a := n.ID, n.Agent()
 			answer := httptest.NewRecorder()
 			a.Handler().ServeHTTP(answer, httptest.NewRequest("GET", "/api/v1/feedback?incident=last", nil))
 

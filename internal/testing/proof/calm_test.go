@@ -19,7 +19,7 @@ import (
 // an agent.
 func TestCalm(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	tier.RealTime(t)
 
 	lasts := 2 * time.Minute

@@ -22,11 +22,10 @@ import (
 )
 
 // TestCells: the model predicts what real daemons do, and the agents report it. -run 'TestCells/3.2 nodes, 2
-// links/loss' selects cells by cluster and name. The gate has one cell of the smallest cluster. A night has one
-// cluster, and one of its rates of loss.
+// links/loss' selects cells by cluster and name.
 func TestCells(t *testing.T) {
 	lab.Require(t)
-	tier.Long(t)
+	tier.Full(t)
 	tier.RealTime(t)
 	seed := tier.Seed(t, 1)
 	var clusters []cell
@@ -35,7 +34,6 @@ func TestCells(t *testing.T) {
 			clusters = append(clusters, cell{nodes: nodes, links: links, token: time.Second}, cell{nodes: nodes, links: links})
 		}
 	}
-	clusters = tier.Pick(t, nil, clusters[:1], tier.InTurn(t, 1, clusters))
 
 	program := build(t)
 	for _, c := range clusters {
@@ -48,7 +46,7 @@ func TestCells(t *testing.T) {
 			var p claims
 			var results []result
 			var rows [][]string
-			for _, c := range chosen(t, c.cells(cluster.Timeouts.Token)) {
+			for _, c := range c.cells(cluster.Timeouts.Token) {
 				t.Run(c.name, func(t *testing.T) {
 					r, err := b.runValid(t, c, cluster)
 					if err != nil {
@@ -76,23 +74,6 @@ func TestCells(t *testing.T) {
 			keep(t, results)
 		})
 	}
-}
-
-// chosen returns the cells of a cluster that this tier runs, in their order.
-func chosen(t *testing.T, cells []cell) []cell {
-	if !tier.IsNightly() {
-		return slices.DeleteFunc(cells, func(c cell) bool { return c.name != "the path dies" })
-	}
-
-	var rates []string
-	for _, c := range cells {
-		if strings.HasPrefix(c.name, "loss") {
-			rates = append(rates, c.name)
-		}
-	}
-	tonight := tier.InTurn(t, 1, rates)
-
-	return slices.DeleteFunc(cells, func(c cell) bool { return slices.Contains(rates, c.name) && !slices.Contains(tonight, c.name) })
 }
 
 // runValid runs a cell, and up to two more times if the machine stalled.

@@ -53,7 +53,7 @@ func checks(links int) []cell {
 // TestCheck: the answer of 'quorumwatch check --burst' on a real node is right, and takes seconds.
 func TestCheck(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	tier.RealTime(t)
 	program := build(t)
 	for links := 1; links <= 2; links++ {
@@ -115,9 +115,9 @@ func (b *bench) check(t *testing.T, program string, c cell) (answer, text string
 // often, and still detect a path that fails.
 func TestAdvice(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	program := build(t)
-	for _, c := range tier.InTurn(t, 1, []cell{{name: "loss 1 %", links: 1}, {name: "loss 10 %", links: 1}, {name: "loss 10 %", links: 2}}) {
+	for _, c := range []cell{{name: "loss 1 %", links: 1}, {name: "loss 10 %", links: 1}, {name: "loss 10 %", links: 2}} {
 		t.Run(fmt.Sprint(c.name, ", ", c.links, " links"), func(t *testing.T) {
 			c.nodes, c.token = [2]int{2, 1}, time.Second
 			cluster, err := c.model()

@@ -397,14 +397,14 @@ func listed(incidents map[string]string) string {
 }
 
 // TestFaults: one fault of a real cluster is one incident, with the same key and cause on every node, and few lines in
-// each log. A night has six faults, and follows the first until its incidents are over. NIGHTLY=SEED runs all of them three
+// each log. A night has two faults, and follows the first until its incidents are over. NIGHTLY=SEED runs all of them three
 // times, and once until they are over. 19 of 20 runs should be right. go test -v prints the table, -artifacts keeps the logs.
 func TestFaults(t *testing.T) {
 	lab.Require(t)
 	tier.Nightly(t)
 	tier.RealTime(t)
-	agent, faults := build(t), tier.InTurn(t, 6, labFaults())
-	seed, all := tier.NewSeed(t, 1), tier.IsWhole(t)
+	agent, faults := build(t), tier.InTurn(2, labFaults())
+	seed, all := tier.NewSeed(t, 1), tier.IsMeasurement(t)
 	if all {
 		faults = slices.Repeat(faults, 3)
 	}

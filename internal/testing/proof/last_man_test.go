@@ -23,7 +23,7 @@ const lastManWindow = time.Second
 // next failure has its result.
 func TestPlanWithLastManStanding(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	tier.RealTime(t)
 
 	lastMan := []lab.Option{

@@ -20,7 +20,7 @@ import (
 // TestPlan: the figures of 'quorumwatch plan' are those of real daemons with the same corosync.conf and network.
 func TestPlan(t *testing.T) {
 	lab.Require(t)
-	tier.Nightly(t)
+	tier.Full(t)
 	tier.RealTime(t)
 	seed := tier.Seed(t, 1)
 	program := build(t)
@@ -46,7 +46,6 @@ func TestPlan(t *testing.T) {
 	}
 
 	t.Run("token losses", func(t *testing.T) {
-		tier.Weekly(t, time.Monday)
 		_, plan, once := begin(t, cell{name: steadyLoss, guests: 10}, "--loss", fmt.Sprint(steadyRatio))
 		real, expected := once().disruptions, plan.Expected.PerHour*steadyTime.Hours()
 		t.Logf("Corosync: %d in %v; plan: %.1f", real, steadyTime, expected)

@@ -74,7 +74,7 @@ func TestSheet(t *testing.T) {
 	seed := tier.Seed(t, 1)
 	program := build(t)
 
-	for _, links := range tier.InTurn(t, 1, []int{1, 2}) {
+	for _, links := range tier.InTurn(1, []int{1, 2}) {
 		t.Run(fmt.Sprint(links, " links"), func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 			defer cancel()

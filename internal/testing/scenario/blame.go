@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // blame knows where the faults of a scenario are, and compares the places of incidents with that.
 type blame struct {
 	cluster  Cluster
-	faults   []Fault
+	faults   []Failure
 	culprits []culprit // of the faults that must become incidents
 
 	// alike are the nodes whose fault would look the same as two simultaneous faults of the others.
@@ -35,7 +36,7 @@ func blameOf(c Scenario) blame {
 	b := blame{cluster: c.Cluster, faults: c.Faults}
 
 	for k, f := range c.Faults {
-		var others []Fault
+		var others []Failure
 		for n, o := range c.Faults {
 			if n < k || n > k && c.Apart < hiddenWithin {
 				others = append(others, o)
@@ -54,20 +55,20 @@ func blameOf(c Scenario) blame {
 }
 
 // culprit returns where a fault is, if others may hide a part of it.
-func (c Cluster) culprit(f Fault, others []Fault) culprit {
+func (c Cluster) culprit(f Failure, others []Failure) culprit {
 	one := culprit{name: f.Name}
-	for _, s := range f.Processes {
-		if s.What == CorosyncKilled {
+	for _, s := range f.stoppages() {
+		if s.What == fault.CorosyncKilled {
 			one.sides = append(one.sides, []uint32{s.Node})
 		}
 	}
 
-	for _, p := range f.Paths {
+	for _, p := range f.OnPaths() {
 		var near, far, seenNear, seenFar []uint32
-		for _, path := range c.pathsBetween(p) {
+		for _, path := range c.pathsBetween(placeOf(p)) {
 			near = including(near, path.A)
 			far = including(far, path.B)
-			if !slices.ContainsFunc(others, func(o Fault) bool { return o.hides(path, p.Loss) }) {
+			if !slices.ContainsFunc(others, func(o Failure) bool { return o.hides(path, p) }) {
 				seenNear = including(seenNear, path.A)
 				seenFar = including(seenFar, path.B)
 				one.paths = append(one.paths, incident.PathOf(path.A, path.B, path.Link))
@@ -97,14 +98,14 @@ func (c Cluster) pathsBetween(p Paths) []incident.Path {
 	return paths
 }
 
-// hides reports whether another fault, which loses that share of the packets, cannot be seen on a path during this one.
-// A cut shows on a path that loses packets. The agents ignore a node that has left.
-func (f Fault) hides(path incident.Path, loss float64) bool {
-	covered := slices.ContainsFunc(f.Paths, func(p Paths) bool {
-		return p.Covers(path.A, path.B, path.Link) && (p.Loss == 1 || loss < 1)
+// hides reports whether another fault cannot be seen on a path during this failure. A cut shows on a path that loses
+// packets. The agents ignore a node that has left.
+func (f Failure) hides(path incident.Path, other fault.Fault) bool {
+	covered := slices.ContainsFunc(f.Parts, func(p fault.Fault) bool {
+		return p.Covers(path.A, path.B, path.Link) && (p.What == fault.Silent || other.What != fault.Silent)
 	})
-	left := slices.Contains(f.Processes, Stoppage{CorosyncStopped, path.A}) ||
-		slices.Contains(f.Processes, Stoppage{CorosyncStopped, path.B})
+	left := f.stops(Stoppage{fault.CorosyncStopped, path.A}) ||
+		f.stops(Stoppage{fault.CorosyncStopped, path.B})
 	return covered || left
 }
 
@@ -179,7 +180,7 @@ func (b blame) missedOn(node uint32, incidents []incident.Incident) string {
 }
 
 func (b blame) hasPaths(name string) bool {
-	return slices.ContainsFunc(b.faults, func(f Fault) bool { return f.Name == name && len(f.Paths) > 0 })
+	return slices.ContainsFunc(b.faults, func(f Failure) bool { return f.Name == name && len(f.OnPaths()) > 0 })
 }
 
 // explains reports whether each of the paths is in the place of an incident.
@@ -190,10 +191,10 @@ func explains(incidents []incident.Incident, paths []incident.Path) bool {
 }
 
 // hear reports whether bulletins pass between two nodes during these faults.
-func (c Cluster) hear(a, b uint32, faults []Fault) bool {
+func (c Cluster) hear(a, b uint32, faults []Failure) bool {
 	for link := range c.Links {
-		cut := slices.ContainsFunc(faults, func(f Fault) bool {
-			return slices.ContainsFunc(f.Paths, func(p Paths) bool { return p.Loss == 1 && p.Covers(a, b, link) })
+		cut := slices.ContainsFunc(faults, func(f Failure) bool {
+			return slices.ContainsFunc(f.Parts, func(p fault.Fault) bool { return p.What == fault.Silent && p.Covers(a, b, link) })
 		})
 		if !cut {
 			return true
@@ -217,7 +218,7 @@ func (m memory) keys() []string {
 
 // verdict returns a rule that the agents' incidents break, and how; or "". It is for a time at which all faults of the
 // scenario are active, or none.
-func (b blame) verdict(agents map[uint32]memory, active []Fault) (rule, text string) {
+func (b blame) verdict(agents map[uint32]memory, active []Failure) (rule, text string) {
 	for _, node := range b.cluster.all() {
 		m, runs := agents[node]
 		if !runs {

@@ -1,8 +1,8 @@
 // Package scenario generates scenarios of faults, plays them on a cluster with agents, and compares what the agents say with
 // what Corosync did. It is for tests only.
 //
-// Generate makes a Scenario from a seed: a cluster, one or two faults, and their repairs. Play runs it in a World, which is
-// simulated in the tests of package agent, and has real daemons in the tests of this package. Once a second the oracle
+// Generate makes a Scenario from a seed: a cluster, one or two faults, and their repairs. Play runs it in a World, which
+// package player simulates for the tests of package agent, and which has real daemons in the tests of this package. Once a second the oracle
 // reads every agent's Report as an operator would, by its words, and returns each Violation of these rules:
 //
 //   - A statement about who has quorum does not contradict Corosync for more than 2 s after it has decided on that node.

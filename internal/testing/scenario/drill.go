@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // Drill is a scenario with an administrator, who reads messages and views, and acts on them.
@@ -37,7 +39,7 @@ type Step struct {
 	// After is the time since the step before.
 	After time.Duration
 
-	Fault Fault
+	Fault Failure
 
 	// Lasts is the time after which the fault ends by itself, and the step with it. It is zero if the fault waits for a repair.
 	Lasts time.Duration
@@ -97,7 +99,7 @@ func GenerateDrill(seed uint64, mostNodes int) Drill {
 }
 
 // withPowerLoss adds the loss of a node's power to faults, unless they stop something on that node.
-func (g generator) withPowerLoss(faults []Fault) []Fault {
+func (g generator) withPowerLoss(faults []Failure) []Failure {
 	f := g.cluster.PowerOff([]uint32{pick(g, g.cluster.all()...)})
 	if slices.ContainsFunc(faults, f.repeats) {
 		return faults
@@ -120,15 +122,14 @@ func KnownDrills() []Drill {
 	threeSites := Cluster{Sites: []int{2, 2, 1}, Links: 2}
 	pair := Cluster{Sites: []int{2, 1}, Links: 2}
 
-	line := func(c Cluster) Fault { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
+	line := func(c Cluster) Failure { return c.Between(c.site("a"), c.site("b"), AllLinks, 1) }
 	alone := func(after time.Duration, node uint32) Step {
 		return Step{After: after, Fault: shrinking.Isolate([]uint32{node})}
 	}
 	migration := func(after time.Duration) Step {
-		full := Paths{A: []uint32{1}, B: four.without([]uint32{1}), Link: AllLinks, Loss: 0.12, Delay: 100 * time.Millisecond}
-		return Step{After: after, Fault: Fault{Name: "a migration fills the link of a1", Paths: []Paths{full}}, Lasts: 20 * time.Second}
+		full := fault.Fault{What: fault.Loses, Nodes: []uint32{1}, Peers: []uint32{2, 3, 4}, Link: AllLinks, Loss: 0.12, Wait: 100 * time.Millisecond}
+		return Step{After: after, Fault: Failure{Name: "a migration fills the link of a1", Parts: []fault.Fault{full}}, Lasts: 20 * time.Second}
 	}
-	poorDevice := Fault{Name: "the paths to the device lose packets", PoorDevice: halves.all()}
 
 	drills := []Drill{
 		{Name: "a site loses all lines", Cluster: halves, Steps: []Step{{Fault: halves.Isolate(a)}}, Calm: true},
@@ -136,7 +137,7 @@ func KnownDrills() []Drill {
 		{Name: "last man standing", Cluster: shrinking, Steps: []Step{alone(0, 5), alone(25*time.Second, 4), alone(25*time.Second, 3)}},
 		{Name: "forced last man", Cluster: shrinking, Steps: []Step{{Fault: shrinking.Isolate([]uint32{4, 5})}}, Conduct: Forces},
 		{Name: "device lost", Cluster: halves, Steps: []Step{{Fault: halves.CutDevice(halves.all())}}},
-		{Name: "device paths poor", Cluster: halves, Steps: []Step{{Fault: poorDevice}}},
+		{Name: "device paths poor", Cluster: halves, Steps: []Step{{Fault: halves.poorDevice()}}},
 		{Name: "heuristics fail", Cluster: tested, Steps: []Step{
 			{Fault: tested.FailHeuristics(a)}, {After: 5 * time.Second, Fault: tested.Between(a, b, AllLinks, 1)},
 		}},
@@ -162,9 +163,9 @@ func KnownDrills() []Drill {
 }
 
 // PVE returns the Proxmox VE of a drill at its beginning, or nil if it has none.
-func (d Drill) PVE(now time.Time) *PVE {
+func (d Drill) PVE(now time.Time) *pvesim.Cluster {
 	if len(d.Armed) == 0 {
 		return nil
 	}
-	return NewPVE(d.Cluster, d.Armed, d.Armed[0], now, rand.New(rand.NewPCG(d.Seed, 32)))
+	return NewProxmox(d.Cluster, d.Armed, d.Armed[0], now, rand.New(rand.NewPCG(d.Seed, 32)))
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // ActionDrills returns a small drill for each action that an administrator can carry out in a simulated cluster.
@@ -17,10 +18,9 @@ func ActionDrills() []Drill {
 	tested.Heuristics = true
 
 	a1, a2 := []uint32{1}, []uint32{2}
-	queue := Fault{Name: "a backup fills the link", Paths: []Paths{{A: a1, B: a2, Link: AllLinks, Delay: 400 * time.Millisecond}}}
-	poorDevice := Fault{Name: "the paths to the device lose packets", PoorDevice: device.all()}
+	queue := Failure{Name: "a backup fills the link", Parts: []fault.Fault{{What: fault.Loses, Nodes: a1, Peers: a2, Link: AllLinks, Wait: 400 * time.Millisecond}}}
 
-	drill := func(action incident.Action, c Cluster, faults ...Fault) Drill {
+	drill := func(action incident.Action, c Cluster, faults ...Failure) Drill {
 		d := Drill{Name: string(action), Cluster: c, Conduct: Obeys, CarriesOut: action}
 		for _, f := range faults {
 			d.Steps = append(d.Steps, Step{Fault: f})
@@ -44,16 +44,16 @@ func ActionDrills() []Drill {
 		drill(incident.ActionRepairOtherLinks, twoLinks, twoLinks.Between(a1, a2, 1, 1), twoLinks.Between(a1, a2, 0, 0.05)),
 		drill(incident.ActionStopLoss, twoLinks, twoLinks.Between(a1, a2, 1, 0.2)),
 		drill(incident.ActionLimitTraffic, two, queue),
-		drill(incident.ActionReviveCorosync, three, three.Stop(CorosyncKilled, 3)),
-		drill(incident.ActionBringBack, two, two.Stop(CorosyncStopped, 2)),
-		armed(drill(incident.ActionStartCorosync, three, three.Stop(CorosyncStopped, 3))),
-		armed(drill(incident.ActionRestoreQuorum, two, two.Stop(CorosyncKilled, 2))),
+		drill(incident.ActionReviveCorosync, three, three.Stop(fault.CorosyncKilled, 3)),
+		drill(incident.ActionBringBack, two, two.Stop(fault.CorosyncStopped, 2)),
+		armed(drill(incident.ActionStartCorosync, three, three.Stop(fault.CorosyncStopped, 3))),
+		armed(drill(incident.ActionRestoreQuorum, two, two.Stop(fault.CorosyncKilled, 2))),
 		forced,
 		drill(incident.ActionStartDeviceHost, device, device.CutDevice(device.all())),
-		drill(incident.ActionRestartQnetd, device, device.Stop(Qnetd, 0)),
+		drill(incident.ActionRestartQnetd, device, device.Stop(fault.QnetdStopped, 0)),
 		drill(incident.ActionRepairDevicePath, device, device.CutDevice(a2)),
-		drill(incident.ActionStopDeviceLoss, device, poorDevice),
-		drill(incident.ActionStartQdevice, device, device.Stop(Qdevice, 2)),
+		drill(incident.ActionStopDeviceLoss, device, device.poorDevice()),
+		drill(incident.ActionStartQdevice, device, device.Stop(fault.QdeviceStopped, 2)),
 		drill(incident.ActionRepairHeuristics, tested, tested.FailHeuristics(a2)),
 	}
 }

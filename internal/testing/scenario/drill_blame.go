@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // This file checks that nothing that works is named as the fault. A fault counts from its start to the end of the drill,
@@ -90,16 +91,17 @@ func (p *drillPlay) guilty(nodes []uint32) bool {
 
 // faultyNodes returns the nodes that may be named for a fault. If it has cut some off from the device, too, the others
 // still reach that, so they work.
-func (c Cluster) faultyNodes(f Fault) []uint32 {
-	if len(f.Paths) > 0 && len(f.NoDevice) > 0 && c.Device != nil {
-		return f.NoDevice
+func (c Cluster) faultyNodes(f Failure) []uint32 {
+	noDevice := f.nodesWith(fault.DeviceCut)
+	if len(f.OnPaths()) > 0 && len(noDevice) > 0 && c.Device != nil {
+		return noDevice
 	}
 
 	nodes := slices.Concat(c.culprit(f, nil).sides...)
-	for _, s := range f.Processes {
+	for _, s := range f.stoppages() {
 		nodes = append(nodes, s.Node)
 	}
-	return append(nodes, f.NoDevice...)
+	return append(nodes, noDevice...)
 }
 
 // lostAllOutside reports whether a node has had bad paths to all nodes outside of its group.
@@ -110,8 +112,8 @@ func (p *drillPlay) lostAllOutside(node uint32, group []uint32) bool {
 
 // everLost reports whether the path between two nodes has been bad, or the Corosync of the second has stopped.
 func (p *drillPlay) everLost(node, other uint32) bool {
-	return p.badPathBetween([]uint32{node}, []uint32{other}, AllLinks) || slices.ContainsFunc(p.begun, func(f Fault) bool {
-		return slices.ContainsFunc(f.Processes, func(s Stoppage) bool { return s.Node == other && s.ofCorosync() })
+	return p.badPathBetween([]uint32{node}, []uint32{other}, AllLinks) || slices.ContainsFunc(p.begun, func(f Failure) bool {
+		return slices.ContainsFunc(f.stoppages(), func(s Stoppage) bool { return s.Node == other && s.ofCorosync() })
 	})
 }
 
@@ -119,7 +121,7 @@ func (p *drillPlay) everLost(node, other uint32) bool {
 func (p *drillPlay) badPathBetween(as, bs []uint32, link int) bool {
 	for _, path := range p.Cluster.pathsBetween(Paths{A: as, B: bs, Link: link}) {
 		for _, f := range p.begun {
-			if slices.ContainsFunc(f.Paths, func(bad Paths) bool { return bad.Covers(path.A, path.B, path.Link) }) {
+			if slices.ContainsFunc(f.Parts, func(bad fault.Fault) bool { return bad.Covers(path.A, path.B, path.Link) }) {
 				return true
 			}
 		}
@@ -129,8 +131,8 @@ func (p *drillPlay) badPathBetween(as, bs []uint32, link int) bool {
 
 // deviceFailed reports whether anything has been wrong between a node and the quorum device.
 func (p *drillPlay) deviceFailed(node uint32) bool {
-	return slices.ContainsFunc(p.begun, func(f Fault) bool {
-		stopped := slices.ContainsFunc(f.Processes, func(s Stoppage) bool { return s.What == Qnetd || s.Node == node })
-		return stopped || slices.Contains(f.NoDevice, node) || slices.Contains(f.PoorDevice, node)
+	return slices.ContainsFunc(p.begun, func(f Failure) bool {
+		stopped := slices.ContainsFunc(f.stoppages(), func(s Stoppage) bool { return s.What == fault.QnetdStopped || s.Node == node })
+		return stopped || f.harmsDevicePath(node)
 	})
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // This file is the administrator who follows instructions, and the one who does what they forbid.
@@ -116,7 +118,7 @@ func (p *drillPlay) done(o order) bool {
 }
 
 // wouldRepair reports whether some way to follow an instruction repairs a part of these faults.
-func (p *drillPlay) wouldRepair(o order, faults []Fault) bool {
+func (p *drillPlay) wouldRepair(o order, faults []Failure) bool {
 	return slices.ContainsFunc(p.Cluster.remediesOf(o.Instruction, o.reader), func(way remedy) bool {
 		_, repaired := way.apply(p.Cluster, faults)
 		return repaired
@@ -230,7 +232,7 @@ func (p *drillPlay) keepOff(o order, who string) {
 
 	var nodes remedy
 	for _, node := range slices.Concat(side, idsOf(o.Target.Nodes)) {
-		nodes.started = append(nodes.started, Stoppage{Power, node})
+		nodes.started = append(nodes.started, Stoppage{fault.PowerOff, node})
 	}
 	left, _ = nodes.apply(p.Cluster, p.active)
 	p.setFaults("the nodes are started", left)
@@ -266,7 +268,7 @@ func (p *drillPlay) hesitation(o order) time.Duration {
 // disobey does what the instruction of any agent forbids, and checks that the harm follows.
 func (p *drillPlay) disobey() {
 	orders := p.orders(func(o order) bool { return o.Avoid != "" })
-	if len(orders) == 0 || slices.ContainsFunc(p.active, Fault.lossy) {
+	if len(orders) == 0 || slices.ContainsFunc(p.active, Failure.lossy) {
 		return
 	}
 
@@ -366,7 +368,7 @@ func (p *drillPlay) restartCorosync(node uint32) (tried, harmed bool) {
 		return false, false
 	}
 
-	p.strike(p.Cluster.Stop(CorosyncKilled, node))
+	p.strike(p.Cluster.Stop(fault.CorosyncKilled, node))
 	p.watch(time.Second)
 	p.setFaults("Corosync starts again on "+p.oracle.name(node), p.active[:len(p.active)-1])
 	p.rest()
@@ -383,10 +385,9 @@ func (p *drillPlay) killLRM(nodes []checker.NodeRef) (tried, harmed bool) {
 	}
 
 	p.acts++
-	n := p.pve.node(nodes[k].ID)
-	p.pve.do(func() { p.pve.kill(n, &n.lrm) })
+	p.pve.Kill(nodes[k].ID, pvesim.LRM)
 
-	harmed = p.until(deviceFires+maxDelay, func() bool { return slices.Contains(p.reset, n.ID) })
+	harmed = p.until(pvesim.DeviceFires+maxDelay, func() bool { return slices.Contains(p.reset, nodes[k].ID) })
 	p.rest()
 	return true, harmed
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // The rules of a drill.
@@ -116,10 +118,10 @@ type drillPlay struct {
 	random *rand.Rand
 
 	// pve is nil in a cluster without Proxmox VE.
-	pve *PVE
+	pve *pvesim.Cluster
 
 	// begun has all faults so far, also those that were repaired.
-	begun []Fault
+	begun []Failure
 
 	// reset has the nodes that a watchdog has reset.
 	reset []uint32
@@ -170,7 +172,7 @@ type drillPlay struct {
 //   - The page, top, status, Nagios, Checkmk and preflight agree at each moment, and so do the nodes of a settled ring.
 //   - One screen tells one story: the list of incidents orders what the headline does, a repaired network needs no
 //     repair, what is over is in the past tense, and each next failure counts the guests that are going down already.
-func PlayDrill(w World, pve *PVE, d Drill) DrillResult {
+func PlayDrill(w World, pve *pvesim.Cluster, d Drill) DrillResult {
 	p := &drillPlay{
 		player: &player{Scenario: Scenario{Seed: d.Seed, Cluster: d.Cluster}, world: w, oracle: newOracle(w, d.Cluster)},
 		drill:  d, pve: pve, random: rand.New(rand.NewPCG(d.Seed, 35)),
@@ -192,7 +194,7 @@ func PlayDrill(w World, pve *PVE, d Drill) DrillResult {
 // look advances Proxmox VE, and applies the rules that hold at every moment.
 func (p *drillPlay) look() {
 	if p.pve != nil {
-		for _, node := range p.pve.step(p.world.Now(), p.ring) {
+		for _, node := range p.pve.Step(p.world.Now(), p.ring) {
 			p.resetNode(node)
 		}
 	}
@@ -289,9 +291,9 @@ func (p *drillPlay) rested() bool {
 }
 
 // strike lets a fault begin.
-func (p *drillPlay) strike(f Fault) {
+func (p *drillPlay) strike(f Failure) {
 	p.acts++
-	if slices.ContainsFunc(f.Processes, Stoppage.ofCorosync) {
+	if slices.ContainsFunc(f.stoppages(), Stoppage.ofCorosync) {
 		p.acts++ // That is no cut. The countdown of its node begins only after the result, and has its own message.
 	}
 	p.add(f)
@@ -299,43 +301,31 @@ func (p *drillPlay) strike(f Fault) {
 
 // add adds a fault to the active ones. Nothing stops on a node that is off, and a node that goes off forgets that its
 // Corosync had stopped.
-func (p *drillPlay) add(f Fault) {
-	f.Processes = slices.DeleteFunc(slices.Clone(f.Processes), func(s Stoppage) bool {
-		return p.off(s.Node) || p.stopped(s)
-	})
-
+func (p *drillPlay) add(f Failure) {
+	f = f.without(func(s Stoppage) bool { return p.off(s.Node) || p.stopped(s) })
 	for k, earlier := range p.active {
-		p.active[k].Processes = slices.DeleteFunc(slices.Clone(earlier.Processes), func(s Stoppage) bool {
-			return s.ofCorosync() && slices.Contains(f.Processes, Stoppage{Power, s.Node})
-		})
+		p.active[k] = earlier.without(func(s Stoppage) bool { return s.ofCorosync() && f.stops(Stoppage{fault.PowerOff, s.Node}) })
 	}
 
 	p.begun = append(p.begun, f)
 	p.begin(f)
-	for _, s := range f.Processes {
-		if s.What == Power && p.pve != nil {
-			p.pve.do(func() { p.pve.powerOff(p.pve.node(s.Node)) })
-		}
-	}
 }
 
-func (s Stoppage) ofCorosync() bool { return s.What == CorosyncKilled || s.What == CorosyncStopped }
-
-func (p *drillPlay) stopped(s Stoppage) bool {
-	return slices.ContainsFunc(p.active, func(f Fault) bool { return slices.Contains(f.Processes, s) })
+func (s Stoppage) ofCorosync() bool {
+	return s.What == fault.CorosyncKilled || s.What == fault.CorosyncStopped
 }
 
-func (p *drillPlay) off(node uint32) bool { return p.stopped(Stoppage{Power, node}) }
+func (p *drillPlay) off(node uint32) bool { return p.stopped(Stoppage{fault.PowerOff, node}) }
 
 // setFaults replaces the active faults by what a repair has left of them.
-func (p *drillPlay) setFaults(what string, left []Fault) {
+func (p *drillPlay) setFaults(what string, left []Failure) {
 	before := p.active
 	p.active = slices.Clone(left)
 	p.oracle.change(what, p.active)
 	p.world.SetNetwork(p.active)
 
 	for _, f := range before {
-		for _, s := range f.Processes {
+		for _, s := range f.stoppages() {
 			if !p.stopped(s) {
 				p.start(s)
 			}
@@ -345,14 +335,8 @@ func (p *drillPlay) setFaults(what string, left []Fault) {
 
 // start starts a process, or a node with all its daemons.
 func (p *drillPlay) start(s Stoppage) {
-	if s.What == Power && p.pve != nil {
-		p.pve.do(func() {
-			n := p.pve.node(s.Node)
-			p.pve.boot(n)
-			p.pve.startPmxcfs(n)
-			p.pve.start(&n.crm, crmSlave)
-			p.pve.start(&n.lrm, lrmIdle)
-		})
+	if s.What == fault.PowerOff && p.pve != nil {
+		p.pve.PowerOn(s.Node, pvesim.Pmxcfs, pvesim.CRM, pvesim.LRM)
 	}
 	p.world.Start(s)
 }
@@ -371,13 +355,14 @@ func (p *drillPlay) resetNode(node uint32) {
 
 // ring returns the state of a node's Corosync. A ring carries no message from the moment at which the token cannot pass
 // from one member to the next, until votequorum has decided about the next ring.
-func (p *drillPlay) ring(node uint32) ringState {
-	s := ringState{Daemon: p.oracle.truths[node].Daemon}
-	s.stalled = s.Forming || s.Deciding
-	for k, member := range s.Members {
-		s.stalled = s.stalled || !p.reaches(s.Members[(k+1)%len(s.Members)], member)
+func (p *drillPlay) ring(node uint32) pvesim.Ring {
+	d := p.oracle.truths[node].Daemon
+
+	stalled := d.Forming || d.Deciding
+	for k, member := range d.Members {
+		stalled = stalled || !p.reaches(d.Members[(k+1)%len(d.Members)], member)
 	}
-	return s
+	return d.Ring(stalled)
 }
 
 // end repairs what no instruction has asked for, and checks the messages as a whole.

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // This file judges the promise of an instruction that was carried out.
@@ -125,7 +128,7 @@ type sight struct {
 	members []uint32
 
 	// faults were active then.
-	faults []Fault
+	faults []Failure
 }
 
 func (p *drillPlay) sightOf(reader uint32) sight {
@@ -136,32 +139,32 @@ func (s sight) unseen(node uint32) bool { return node != s.reader && !slices.Con
 
 // hidesFault reports whether an agent could not know one of these faults. A single fault hides nothing: the agent has to
 // allow for all that it can be. Nor is a later reset hidden: the agent has to foresee it.
-func (p *drillPlay) hidesFault(faults []Fault, o order, s sight) bool {
+func (p *drillPlay) hidesFault(faults []Failure, o order, s sight) bool {
 	laterResets := p.reset[o.resets:]
 	if len(p.begun)-len(laterResets) == 1 {
 		return false
 	}
 
-	return slices.ContainsFunc(faults, func(f Fault) bool {
-		laterReset := slices.ContainsFunc(laterResets, func(node uint32) bool { return slices.Contains(f.Processes, Stoppage{Power, node}) })
+	return slices.ContainsFunc(faults, func(f Failure) bool {
+		laterReset := slices.ContainsFunc(laterResets, func(node uint32) bool { return f.stops(Stoppage{fault.PowerOff, node}) })
 		return !laterReset && s.misses(p.Cluster, f)
 	})
 }
 
 // misses reports whether a fault lies beyond the members, or is loss on a path that carried nothing.
-func (s sight) misses(c Cluster, f Fault) bool {
-	for _, bad := range f.Paths {
-		for _, path := range c.pathsBetween(bad) {
+func (s sight) misses(c Cluster, f Failure) bool {
+	for _, bad := range f.OnPaths() {
+		for _, path := range c.pathsBetween(placeOf(bad)) {
 			far := s.unseen(path.A) && s.unseen(path.B)
-			behindCut := bad.Loss < 1 && !c.hear(path.A, path.B, s.faults)
+			behindCut := bad.What != fault.Silent && !c.hear(path.A, path.B, s.faults)
 			if far || behindCut {
 				return true
 			}
 		}
 	}
 
-	stopped := slices.ContainsFunc(f.Processes, func(stop Stoppage) bool { return stop.What != Qnetd && s.unseen(stop.Node) })
-	return stopped || c.Device != nil && slices.ContainsFunc(f.NoDevice, s.unseen)
+	stopped := slices.ContainsFunc(f.stoppages(), func(stop Stoppage) bool { return stop.What != fault.QnetdStopped && s.unseen(stop.Node) })
+	return stopped || c.Device != nil && slices.ContainsFunc(f.nodesWith(fault.DeviceCut), s.unseen)
 }
 
 // resetAnyway waits until each node that an instruction saves has renewed its watchdog. It returns the name of one that
@@ -173,7 +176,7 @@ func (p *drillPlay) resetAnyway(made promise) string {
 	p.compared.Deadlines++
 
 	for _, n := range made.Saves {
-		p.until(2*fenceDelay, func() bool { return p.off(n.ID) || p.pve.safeSince(n.ID, made.repairedAt) })
+		p.until(2*pvesim.FenceDelay, func() bool { return p.off(n.ID) || safeSince(p.pve.State(n.ID), made.repairedAt) })
 		if slices.Contains(p.reset[made.resets:], n.ID) {
 			return n.Name
 		}
@@ -182,13 +185,8 @@ func (p *drillPlay) resetAnyway(made promise) string {
 }
 
 // safeSince reports whether no watchdog of a node counts from before a time.
-func (p *PVE) safeSince(node uint32, t time.Time) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	n := p.node(node)
-	safe := func(d *haDaemon) bool { return d.fed.IsZero() || d.fed.After(t) }
-	return !n.mux.gaveUp && safe(&n.lrm) && safe(&n.crm)
+func safeSince(s pvesim.State, t time.Time) bool {
+	return !s.Expired && (s.Renewed.IsZero() || s.Renewed.After(t))
 }
 
 // How long an agent may go on asking for a repair that was done. Loss is measured over a minute.
@@ -201,7 +199,7 @@ const (
 // reset since, the same words may be about that.
 func (p *drillPlay) stopsAsking(made promise) (limit time.Duration, stops bool) {
 	limit = noticeWithin
-	if slices.ContainsFunc(p.begun, Fault.lossy) {
+	if slices.ContainsFunc(p.begun, Failure.lossy) {
 		limit = noticeLossWithin
 	}
 

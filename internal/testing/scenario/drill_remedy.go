@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // remedy is what somebody repairs who follows an instruction to the letter.
 type remedy struct {
-	// paths are made to carry packets again. Their Loss is not used.
+	// paths are made to carry packets again.
 	paths []Paths
 
 	// otherwise are repaired if those paths work.
@@ -25,13 +26,13 @@ type remedy struct {
 }
 
 // commandStarts says what a command starts on a node, or on the host of the device.
-var commandStarts = map[string][]Process{
-	"systemctl start corosync":                {CorosyncKilled, CorosyncStopped},
-	"systemctl restart corosync":              {CorosyncKilled, CorosyncStopped},
-	"systemctl start corosync-qdevice":        {CorosyncKilled, CorosyncStopped}, // It follows the start of Corosync.
-	"systemctl enable --now corosync-qdevice": {Qdevice},
-	"systemctl restart corosync-qdevice":      {Qdevice},
-	"systemctl restart corosync-qnetd":        {Qnetd},
+var commandStarts = map[string][]fault.What{
+	"systemctl start corosync":                {fault.CorosyncKilled, fault.CorosyncStopped},
+	"systemctl restart corosync":              {fault.CorosyncKilled, fault.CorosyncStopped},
+	"systemctl start corosync-qdevice":        {fault.CorosyncKilled, fault.CorosyncStopped}, // It follows the start of Corosync.
+	"systemctl enable --now corosync-qdevice": {fault.QdeviceStopped},
+	"systemctl restart corosync-qdevice":      {fault.QdeviceStopped},
+	"systemctl restart corosync-qnetd":        {fault.QnetdStopped},
 }
 
 // asksNothing are the actions that promise no repair.
@@ -44,7 +45,7 @@ var asksNothing = []incident.Action{
 // value does not say what to do.
 func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 	nodes, paths := idsOf(in.Target.Nodes), c.pathsOf(in.Target)
-	each := func(what ...Process) (all []Stoppage) {
+	each := func(what ...fault.What) (all []Stoppage) {
 		for _, process := range what {
 			for _, node := range nodes {
 				all = append(all, Stoppage{process, node})
@@ -69,11 +70,11 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 	case incident.ActionRepair, incident.ActionRemoveFilter:
 		nodes = idsOf(in.MayBeOff)
 		line := Paths{A: nodes, B: c.without(nodes), Link: AllLinks}
-		return []remedy{{paths: []Paths{paths}, otherwise: []Paths{line}, started: each(Power)}}
+		return []remedy{{paths: []Paths{paths}, otherwise: []Paths{line}, started: each(fault.PowerOff)}}
 	case incident.ActionRepairOrDevice:
 		return []remedy{{paths: []Paths{paths}}, {device: c.all()}}
 	case incident.ActionStartOrRepair:
-		return []remedy{{paths: []Paths{paths}, started: each(Power)}}
+		return []remedy{{paths: []Paths{paths}, started: each(fault.PowerOff)}}
 	case incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRemoveBondMember:
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
 	case incident.ActionRelieveRing: // Only its last step. TestEmergencyStep sets the timers.
@@ -84,17 +85,17 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 		return []remedy{{paths: c.onOtherLinks(paths)}}
 	case incident.ActionRestoreQuorum:
 		paths.A, nodes = c.all(), c.all()
-		return []remedy{{paths: []Paths{paths}, started: each(Power, CorosyncKilled, CorosyncStopped)}}
+		return []remedy{{paths: []Paths{paths}, started: each(fault.PowerOff, fault.CorosyncKilled, fault.CorosyncStopped)}}
 	case incident.ActionRestoreRing:
 		return []remedy{{paths: []Paths{{A: nodes, B: c.without(nodes), Link: AllLinks}}}}
 	case incident.ActionBringBack:
-		return []remedy{{started: each(Power, CorosyncKilled, CorosyncStopped), paths: reconnected}}
+		return []remedy{{started: each(fault.PowerOff, fault.CorosyncKilled, fault.CorosyncStopped), paths: reconnected}}
 	case incident.ActionStartDeviceHost, incident.ActionRepairDevice:
-		return []remedy{{device: c.all(), started: []Stoppage{{What: Qnetd}}}}
+		return []remedy{{device: c.all(), started: []Stoppage{{What: fault.QnetdStopped}}}}
 	case incident.ActionRepairDevicePath, incident.ActionOpenDevicePort, incident.ActionStopDeviceLoss:
 		return []remedy{{device: nodes}}
 	case incident.ActionRepairHeuristics:
-		return []remedy{{started: each(Heuristics)}}
+		return []remedy{{started: each(fault.HeuristicsFail)}}
 	}
 	return nil
 }
@@ -124,14 +125,14 @@ func (c Cluster) onOtherLinks(p Paths) []Paths {
 	var others []Paths
 	for link := range c.Links {
 		if link != p.Link {
-			others = append(others, Paths{A: p.A, B: p.B, Link: link, Loss: 1})
+			others = append(others, Paths{A: p.A, B: p.B, Link: link})
 		}
 	}
 	return others
 }
 
 // apply returns what a remedy leaves of some faults, and whether it has repaired anything.
-func (r remedy) apply(c Cluster, faults []Fault) (left []Fault, repaired bool) {
+func (r remedy) apply(c Cluster, faults []Failure) (left []Failure, repaired bool) {
 	if len(r.otherwise) > 0 {
 		if _, broken := (remedy{paths: r.paths}).apply(c, faults); !broken {
 			r.paths = r.otherwise
@@ -149,15 +150,16 @@ func (r remedy) apply(c Cluster, faults []Fault) (left []Fault, repaired bool) {
 }
 
 // restOf returns what a remedy leaves of one fault. The paths of a node that is off return only with its power.
-func (r remedy) restOf(c Cluster, f Fault) Fault {
-	rest := Fault{Name: f.Name, At: f.At}
-	rest.Processes = slices.DeleteFunc(slices.Clone(f.Processes), func(s Stoppage) bool { return slices.Contains(r.started, s) })
-
-	if slices.ContainsFunc(f.Processes, func(s Stoppage) bool { return s.What == Power }) {
-		for _, s := range rest.Processes {
-			off := c.PowerOff([]uint32{s.Node})
-			rest.Paths, rest.NoDevice = append(rest.Paths, off.Paths...), append(rest.NoDevice, s.Node)
+func (r remedy) restOf(c Cluster, f Failure) Failure {
+	rest := Failure{Name: f.Name, At: f.At}
+	for _, s := range f.without(func(s Stoppage) bool { return slices.Contains(r.started, s) }).stoppages() {
+		if s.What == fault.PowerOff {
+			rest.Parts = append(rest.Parts, c.PowerOff([]uint32{s.Node}).Parts...)
+		} else {
+			rest.Parts = append(rest.Parts, s.Fault())
 		}
+	}
+	if len(f.nodesWith(fault.PowerOff)) > 0 {
 		return rest
 	}
 
@@ -170,28 +172,37 @@ func (r remedy) restOf(c Cluster, f Fault) Fault {
 		own := slices.ContainsFunc(paths, func(p Paths) bool { return whole(p) && p.Link == AllLinks && slices.Contains(p.A, node) })
 		return slices.Contains(r.device, node) || own && len(f.At) > 0 && !r.onlyPoor
 	}
-	rest.NoDevice = slices.DeleteFunc(slices.Clone(f.NoDevice), repairsDevice)
-	rest.PoorDevice = slices.DeleteFunc(slices.Clone(f.PoorDevice), repairsDevice)
 
-	for _, bad := range f.Paths {
-		for _, path := range c.pathsBetween(bad) {
+	for _, bad := range f.Parts {
+		if nodes := slices.DeleteFunc(slices.Clone(bad.Nodes), repairsDevice); bad.What.OnDevicePaths() && len(nodes) > 0 {
+			rest.Parts = append(rest.Parts, fault.Fault{What: bad.What, Nodes: nodes})
+		}
+	}
+
+	for _, bad := range f.OnPaths() {
+		for _, path := range c.pathsBetween(placeOf(bad)) {
 			covered := slices.ContainsFunc(paths, func(p Paths) bool { return p.Covers(path.A, path.B, path.Link) })
-			if !covered || r.onlyPoor && bad.Loss == 1 {
-				rest.Paths = append(rest.Paths, Paths{A: []uint32{path.A}, B: []uint32{path.B}, Link: path.Link, Loss: bad.Loss, Delay: bad.Delay})
+			if !covered || r.onlyPoor && bad.What == fault.Silent {
+				left := bad
+				left.Nodes, left.Peers, left.Link = []uint32{path.A}, []uint32{path.B}, path.Link
+				rest.Parts = append(rest.Parts, left)
 			}
 		}
 	}
 	return rest
 }
 
-// size counts the things that a fault has broken.
-func (c Cluster) size(f Fault) int {
-	count := len(f.Processes)
-	if c.Device != nil {
-		count += len(f.NoDevice) + len(f.PoorDevice)
-	}
-	for _, p := range f.Paths {
-		count += len(c.pathsBetween(p))
+// size counts the things that a failure has broken.
+func (c Cluster) size(f Failure) (count int) {
+	for _, part := range f.Parts {
+		switch {
+		case part.What.OnPaths():
+			count += len(c.pathsBetween(placeOf(part)))
+		case !part.What.OnDevicePaths():
+			count++
+		case c.Device != nil:
+			count += len(part.Nodes)
+		}
 	}
 	return count
 }

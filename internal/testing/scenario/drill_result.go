@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // This file checks that each side says what has happened to it.
@@ -99,7 +100,7 @@ func (p *drillPlay) losesVotes(s side) bool {
 // harmed reports whether a side lacks its quorum, or a node that has not left cleanly.
 func (p *drillPlay) harmed(s side) bool {
 	lost := slices.ContainsFunc(p.Cluster.without(s.nodes), func(node uint32) bool {
-		return !slices.ContainsFunc(p.begun, func(f Fault) bool { return slices.Contains(f.Processes, Stoppage{CorosyncStopped, node}) })
+		return !slices.ContainsFunc(p.begun, func(f Failure) bool { return f.stops(Stoppage{fault.CorosyncStopped, node}) })
 	})
 	return lost || !p.hasQuorum(s.nodes) && p.oracle.since(s.decided) >= restartTakes+resultLag
 }

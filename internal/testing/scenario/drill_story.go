@@ -67,7 +67,7 @@ func (p *drillPlay) checkOneOrder(r *checker.Report, list []view.Trouble) {
 // checkRepaired checks that nobody is sent to repair the network once all cuts have ended. Loss takes longer to disprove,
 // and a process longer to start: expectOtherOrder has the limits for those.
 func (p *drillPlay) checkRepaired(r *checker.Report) {
-	onlyCuts := !slices.ContainsFunc(p.begun, func(f Fault) bool { return f.lossy() || len(f.Processes) > 0 })
+	onlyCuts := !slices.ContainsFunc(p.begun, func(f Failure) bool { return f.lossy() || len(f.stoppages()) > 0 })
 	repairedFor := r.At.Sub(p.oracle.changed)
 	if len(p.active) > 0 || !onlyCuts || repairedFor < statementLag {
 		return
@@ -104,7 +104,9 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 	p.allOver[r.Node.ID] = allOver
 
 	if allOver && wasOver && len(p.active) == 0 {
-		texts = append(texts, headline)
+		if r.Standing.Diagnosis != checker.DiagnosisGuestsDown { // That headline is about guests, which are still down.
+			texts = append(texts, headline)
+		}
 		for _, row := range next {
 			texts = append(texts, row.Name+" "+row.Note)
 		}

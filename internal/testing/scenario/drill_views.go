@@ -16,6 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // This file compares the views of one moment with each other.
@@ -173,7 +174,7 @@ func (p *drillPlay) checkOneFate(s side) {
 		headline := p.views.show(r).headline
 
 		switch differs := (r.Standing.State == checker.NotSafe) != (first.Standing.State == checker.NotSafe); {
-		case differs && slices.ContainsFunc(p.active, Fault.lossy): // Each node sees its own paths fall silent, at its own moments.
+		case differs && slices.ContainsFunc(p.active, Failure.lossy): // Each node sees its own paths fall silent, at its own moments.
 			p.compared.Flickers++
 		case differs:
 			p.oracle.violate(RuleViews, "%s says %q, and %s in the same ring %q", r.Node.Name, headline, first.Node.Name, first.Standing.Reason)
@@ -195,8 +196,8 @@ func (p *drillPlay) checkOneFate(s side) {
 // checkDevice checks that a side is not called Safe while none of its nodes has a good path to the quorum device.
 func (p *drillPlay) checkDevice(s side) {
 	reaches := func(node uint32) bool {
-		return !p.stopped(Stoppage{What: Qnetd}) && !slices.ContainsFunc(p.active, func(f Fault) bool {
-			return slices.Contains(f.NoDevice, node) || slices.Contains(f.PoorDevice, node)
+		return !p.stopped(Stoppage{What: fault.QnetdStopped}) && !slices.ContainsFunc(p.active, func(f Failure) bool {
+			return f.harmsDevicePath(node)
 		})
 	}
 	if p.Cluster.Device == nil || slices.ContainsFunc(s.nodes, reaches) {

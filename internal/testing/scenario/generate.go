@@ -5,13 +5,15 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // Scenario is a cluster and what happens to it.
 type Scenario struct {
 	Seed    uint64
 	Cluster Cluster
-	Faults  []Fault       // one or two
+	Faults  []Failure     // one or two
 	Apart   time.Duration // from the first to the second
 
 	Trial   bool          // once the faults have settled, something that the standing has judged fails, too
@@ -33,7 +35,7 @@ func Generate(seed uint64, mostNodes int) Scenario {
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 30))}
 	g.cluster = g.layout(mostNodes)
 
-	c := Scenario{Seed: seed, Cluster: g.cluster, Faults: []Fault{g.fault()}}
+	c := Scenario{Seed: seed, Cluster: g.cluster, Faults: []Failure{g.fault()}}
 	if g.chance(0.6) {
 		c.Faults = append(c.Faults, g.next(c.Faults))
 		c.Apart = g.seconds(pick(g, 0, 8, 20, 90))
@@ -101,7 +103,7 @@ func (g generator) layout(mostNodes int) Cluster {
 }
 
 // next returns a fault that can follow all of these.
-func (g generator) next(earlier []Fault) Fault {
+func (g generator) next(earlier []Failure) Failure {
 	for {
 		f := g.fault()
 		if !slices.ContainsFunc(earlier, f.repeats) {
@@ -111,14 +113,14 @@ func (g generator) next(earlier []Fault) Fault {
 }
 
 // repeats reports whether a fault is the same as another one, or stops something on the same node.
-func (f Fault) repeats(other Fault) bool {
-	return f.Name == other.Name || slices.ContainsFunc(f.Processes, func(s Stoppage) bool {
-		return slices.ContainsFunc(other.Processes, func(o Stoppage) bool { return o.Node == s.Node })
+func (f Failure) repeats(other Failure) bool {
+	return f.Name == other.Name || slices.ContainsFunc(f.stoppages(), func(s Stoppage) bool {
+		return slices.ContainsFunc(other.stoppages(), func(o Stoppage) bool { return o.Node == s.Node })
 	})
 }
 
 // fault returns any fault that the cluster can have.
-func (g generator) fault() Fault {
+func (g generator) fault() Failure {
 	c := g.cluster
 	order := g.Perm(len(c.all()))
 	node, other := []uint32{uint32(order[0] + 1)}, []uint32{uint32(order[1] + 1)}
@@ -136,7 +138,7 @@ func (g generator) fault() Fault {
 	}
 	loss := pick(g, 0.05, 0.2, 0.6)
 
-	faults := []Fault{
+	faults := []Failure{
 		c.Isolate(node),
 		c.Isolate(site),
 		c.Between(site, c.without(site), AllLinks, 1),
@@ -147,11 +149,11 @@ func (g generator) fault() Fault {
 		c.Between(site, otherSite, link, loss),
 		c.Between(node, c.without(node), pick(g, link, AllLinks), loss),
 		c.PowerOff(pick(g, node, site)),
-		c.Stop(CorosyncKilled, node[0]),
-		c.Stop(CorosyncStopped, node[0]),
+		c.Stop(fault.CorosyncKilled, node[0]),
+		c.Stop(fault.CorosyncStopped, node[0]),
 	}
 	if c.Device != nil {
-		faults = append(faults, c.CutDevice(c.all()), c.CutDevice(site), c.CutDevice(site), c.CutDevice(node), c.Stop(Qdevice, node[0]), c.Stop(Qnetd, 0))
+		faults = append(faults, c.CutDevice(c.all()), c.CutDevice(site), c.CutDevice(site), c.CutDevice(node), c.Stop(fault.QdeviceStopped, node[0]), c.Stop(fault.QnetdStopped, 0))
 	}
 	return pick(g, faults...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // haOracle compares what the agents say about watchdogs with the simulated ones.
@@ -16,7 +17,7 @@ type haOracle struct {
 	HAResult
 	scenario HAScenario
 	world    HAWorld
-	pve      *PVE
+	pve      *pvesim.Cluster
 	began    time.Time
 
 	normal   bool      // the scenario is normal work
@@ -69,7 +70,7 @@ func (o *haOracle) violate(format string, args ...any) {
 // fault notes the start of a fault.
 func (o *haOracle) fault(a Act) {
 	o.act, o.actAt, o.met = a, o.world.Now(), false
-	o.harmless = (a.Kind == NodeCut || a.Kind == StoppedLRMCut) && o.pve.node(a.Node).lrm.fed.IsZero()
+	o.harmless = (a.Kind == NodeCut || a.Kind == StoppedLRMCut) && !o.pve.State(a.Node).LRMArmed
 }
 
 // announces matches a text that announces the reset of a node.
@@ -79,13 +80,13 @@ func (o *haOracle) announces(node uint32) *regexp.Regexp {
 
 // reporters returns the nodes whose agents must run at the end.
 func (o *haOracle) reporters() []uint32 {
-	return slices.DeleteFunc(o.scenario.Cluster.all(), func(node uint32) bool { return o.pve.node(node).removed })
+	return slices.DeleteFunc(o.scenario.Cluster.all(), func(node uint32) bool { return !o.pve.State(node).Member })
 }
 
 // reset notes that a watchdog has reset a node.
 func (o *haOracle) reset(node uint32) {
 	o.tell("%s is reset", o.name(node))
-	o.resets = append(o.resets, trueReset{node, o.world.Now(), o.actAt, o.act.Kind, o.pve.runningGuests(node)})
+	o.resets = append(o.resets, trueReset{node, o.world.Now(), o.actAt, o.act.Kind, o.pve.State(node).Guests})
 	delete(o.certain, node)
 
 	if o.met || o.normal {
@@ -126,7 +127,7 @@ func (o *haOracle) look() {
 
 	o.watchdogs(func(agent, node uint32, n *checker.HANode) {
 		pair := [2]uint32{agent, node}
-		if n.Certain && o.pve.node(node).on && o.certain[node].IsZero() {
+		if n.Certain && o.pve.State(node).On && o.certain[node].IsZero() {
 			o.certain[node] = now
 		}
 
@@ -142,7 +143,7 @@ func (o *haOracle) look() {
 	})
 
 	for node, since := range o.certain {
-		if now.Sub(since) > deviceFires+maxDelay {
+		if now.Sub(since) > pvesim.DeviceFires+maxDelay {
 			o.violate("the reset of %s was called certain, and stayed out", o.name(node))
 			o.certain[node] = now.Add(time.Hour)
 		}
@@ -151,10 +152,8 @@ func (o *haOracle) look() {
 
 // justified reports whether a countdown for a node is right, or as right as others can know.
 func (o *haOracle) justified(node uint32, said *checker.HANode) bool {
-	n := o.pve.node(node)
-	late := func(d *haDaemon) bool {
-		return !d.fed.IsZero() && (o.world.Now().Sub(d.fed) > haRound || n.write() != succeeds)
-	}
+	s := o.pve.State(node)
+	late := !s.Renewed.IsZero() && (s.Unrenewed(o.world.Now()) > pvesim.Round || !s.Writes)
 
 	switch {
 	case o.normal:
@@ -162,7 +161,7 @@ func (o *haOracle) justified(node uint32, said *checker.HANode) bool {
 	case o.act.Kind == PowerLost && o.act.Node == node:
 		return said.Silent
 	}
-	return n.on && (n.mux.gaveUp || late(&n.lrm) || late(&n.crm))
+	return s.On && (s.Expired || late)
 }
 
 // calm reports whether all incidents have ended.
@@ -238,6 +237,14 @@ func (o *haOracle) checkNotice(r trueReset, messages []Message) {
 	again := func(m Message) bool { return m.Critical && m.At.Sub(r.at) > maxDelay && announces.MatchString(m.Text) }
 	if r.cause.Equal(o.actAt) && slices.ContainsFunc(messages, again) {
 		o.violate("the reset of %s was announced again after it had happened", o.name(r.node))
+	}
+
+	hedges := func(text string) bool { return strings.Contains(text, "may soon") }
+	certain := func(m Message) bool {
+		return !m.At.Before(r.cause) && m.At.Before(r.at) && len(slices.DeleteFunc(announces.FindAllString(m.Text, -1), hedges)) > 0
+	}
+	if !slices.ContainsFunc(messages, certain) {
+		o.Hedged++
 	}
 
 	notice := r.at.Sub(messages[i].At)

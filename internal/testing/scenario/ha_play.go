@@ -6,9 +6,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
-// HAWorld is a World whose agents read a PVE.
+// HAWorld is a World whose agents read a simulated Proxmox VE.
 type HAWorld interface {
 	World
 
@@ -26,21 +29,21 @@ type HAWorld interface {
 }
 
 // PVE returns the Proxmox VE of a scenario at its beginning.
-func (c HAScenario) PVE(now time.Time) *PVE {
-	return NewPVE(c.Cluster, c.Armed, c.Manager, now, rand.New(rand.NewPCG(c.Seed, 32)))
+func (c HAScenario) PVE(now time.Time) *pvesim.Cluster {
+	return NewProxmox(c.Cluster, c.Armed, c.Manager, now, rand.New(rand.NewPCG(c.Seed, 32)))
 }
 
 // haPlay is an HAScenario being played.
 type haPlay struct {
 	HAScenario
 	world  HAWorld
-	pve    *PVE
+	pve    *pvesim.Cluster
 	random *rand.Rand
 	oracle haOracle
 
 	replays bool // a capture says when nodes boot
 
-	cuts   []Fault
+	cuts   []Failure
 	off    []uint32
 	paused map[uint32]time.Time // until when
 	agenda []appointment
@@ -69,7 +72,7 @@ const (
 //   - The node itself and the others record each reset, with its time and its running guests, and so does a closing
 //     message. They record no other.
 //   - Normal work sends nothing, and feeds neither margin nor forecast.
-func PlayHA(w HAWorld, pve *PVE, c HAScenario) HAResult {
+func PlayHA(w HAWorld, pve *pvesim.Cluster, c HAScenario) HAResult {
 	p := newPlay(w, pve, c)
 	p.playActs()
 
@@ -77,7 +80,7 @@ func PlayHA(w HAWorld, pve *PVE, c HAScenario) HAResult {
 }
 
 // PlayHAActs plays a scenario up to its last repair, and checks nothing.
-func PlayHAActs(w HAWorld, pve *PVE, c HAScenario) { newPlay(w, pve, c).playActs() }
+func PlayHAActs(w HAWorld, pve *pvesim.Cluster, c HAScenario) { newPlay(w, pve, c).playActs() }
 
 func (p *haPlay) playActs() {
 	for _, a := range p.Acts {
@@ -92,7 +95,7 @@ func (p *haPlay) playActs() {
 	}
 }
 
-func newPlay(w HAWorld, pve *PVE, c HAScenario) *haPlay {
+func newPlay(w HAWorld, pve *pvesim.Cluster, c HAScenario) *haPlay {
 	p := &haPlay{HAScenario: c, world: w, pve: pve, random: rand.New(rand.NewPCG(c.Seed, 33)), paused: map[uint32]time.Time{}}
 	p.oracle = haOracle{scenario: c, world: w, pve: pve, began: w.Now(), wrong: map[[2]uint32]time.Time{}, certain: map[uint32]time.Time{}}
 	return p
@@ -100,9 +103,9 @@ func newPlay(w HAWorld, pve *PVE, c HAScenario) *haPlay {
 
 // end waits until the cluster is calm, and returns the result.
 func (p *haPlay) end() HAResult {
-	p.pass(2 * haRound)
+	p.pass(2 * pvesim.Round)
 	p.until(settles, func() bool { return len(p.agenda) == 0 && p.oracle.calm() })
-	p.pass(haRound)
+	p.pass(pvesim.Round)
 	return p.oracle.finish()
 }
 
@@ -117,7 +120,7 @@ func (p *haPlay) until(d time.Duration, done func() bool) {
 		p.world.Sleep(haTick)
 		now := p.world.Now()
 
-		for _, node := range p.pve.step(now, p.ring) {
+		for _, node := range p.pve.Step(now, p.ring) {
 			p.oracle.reset(node)
 			p.powerOff(node)
 			if !p.replays {
@@ -143,18 +146,14 @@ func (p *haPlay) later(d time.Duration, do func()) {
 }
 
 // ring returns the state of a node's Corosync. A ring carries no message from the moment at which a member fails.
-func (p *haPlay) ring(node uint32) ringState {
-	s := ringState{Daemon: p.world.Daemon(node), hangs: p.world.Now().Before(p.paused[node])}
-	s.stalled = s.Forming || slices.ContainsFunc(s.Members, func(member uint32) bool {
-		cut := slices.ContainsFunc(p.cuts, func(f Fault) bool { return f.Paths[0].Covers(node, member, 0) })
-		return cut || !p.world.Daemon(member).Running
-	})
-	return s
-}
+func (p *haPlay) ring(node uint32) pvesim.Ring {
+	d := p.world.Daemon(node)
 
-// on changes the software of a node.
-func (p *haPlay) on(node uint32, change func(n *pveNode)) {
-	p.pve.do(func() { change(p.pve.node(node)) })
+	r := d.Ring(d.Forming || slices.ContainsFunc(d.Members, func(member uint32) bool {
+		return !p.Cluster.hear(node, member, p.cuts) || !p.world.Daemon(member).Running
+	}))
+	r.Hangs = p.world.Now().Before(p.paused[node])
+	return r
 }
 
 func (p *haPlay) setNetwork() {
@@ -165,8 +164,7 @@ func (p *haPlay) powerOff(node uint32) {
 	p.off = append(p.off, node)
 	delete(p.paused, node)
 	p.setNetwork()
-	p.world.Stop(Stoppage{Power, node})
-	p.on(node, p.pve.powerOff)
+	p.world.Stop(Stoppage{fault.PowerOff, node})
 }
 
 // bootAgent starts a node with its watchdog-mux and its agent.
@@ -174,33 +172,33 @@ func (p *haPlay) bootAgent(node uint32) {
 	p.oracle.tell("%s boots", p.name(node))
 	p.off = slices.DeleteFunc(p.off, func(id uint32) bool { return id == node })
 	p.setNetwork()
-	p.on(node, p.pve.boot)
+	p.pve.PowerOn(node)
 	p.world.Boot(node)
 }
 
 // boot starts a node, and its daemons in the order of their units.
 func (p *haPlay) boot(node uint32) {
 	p.bootAgent(node)
-	p.later(time.Second, func() { p.on(node, p.pve.startPmxcfs) })
-	if !p.pve.node(node).standalone {
+	p.later(time.Second, func() { p.pve.Start(node, pvesim.Pmxcfs) })
+	if p.pve.State(node).Member {
 		p.later(time.Duration(2+p.random.IntN(12))*time.Second, func() { p.startCluster(node) })
 	}
 }
 
 // startCluster starts Corosync, and then the HA daemons.
 func (p *haPlay) startCluster(node uint32) {
-	p.world.Start(Stoppage{CorosyncStopped, node})
-	p.later(4*time.Second, func() { p.on(node, func(n *pveNode) { p.pve.start(&n.crm, crmSlave) }) })
-	p.later(8*time.Second, func() { p.on(node, func(n *pveNode) { p.pve.start(&n.lrm, lrmIdle) }) })
+	p.world.Start(Stoppage{fault.CorosyncStopped, node})
+	p.later(4*time.Second, func() { p.pve.Start(node, pvesim.CRM) })
+	p.later(8*time.Second, func() { p.pve.Start(node, pvesim.LRM) })
 }
 
 // fail plays a fault and its repair. A reset ends the faults of the node itself.
 func (p *haPlay) fail(a Act) {
 	if a.Kind == StoppedLRMCut {
-		p.endHA(a.Node, "restart")
+		p.endHA(a.Node, false)
 	}
 	if a.Kind == CorosyncHangs && a.Lasts == AtDeadline { // a pause has its length from the beginning
-		a.Lasts = 3 * haRound
+		a.Lasts = 3 * pvesim.Round
 	}
 
 	resets := len(p.oracle.resets)
@@ -208,7 +206,7 @@ func (p *haPlay) fail(a Act) {
 	repair := p.inject(a)
 
 	if a.Lasts == AtDeadline {
-		p.until(fenceDelay, p.oracle.atDeadline)
+		p.until(pvesim.FenceDelay, p.oracle.atDeadline)
 	} else {
 		p.pass(a.Lasts)
 	}
@@ -222,15 +220,11 @@ func (p *haPlay) fail(a Act) {
 
 // inject begins a fault, and returns its repair.
 func (p *haPlay) inject(a Act) (repair func()) {
-	node := a.Node
-	set := func(state func(n *pveNode) *runState, to runState) { p.on(node, func(n *pveNode) { *state(n) = to }) }
-	pmxcfs := func(n *pveNode) *runState { return &n.pmxcfs }
-	daemon := func(n *pveNode) *haDaemon {
-		if a.Kind == CRMBlocked || a.Kind == CRMKilled {
-			return &n.crm
-		}
-		return &n.lrm
+	node, daemon := a.Node, pvesim.LRM
+	if a.Kind == CRMBlocked || a.Kind == CRMKilled {
+		daemon = pvesim.CRM
 	}
+	startPmxcfs := func() { p.pve.Start(node, pvesim.Pmxcfs) }
 
 	switch a.Kind {
 	case NodeCut, StoppedLRMCut, AllCut:
@@ -239,41 +233,31 @@ func (p *haPlay) inject(a Act) (repair func()) {
 		p.powerOff(node)
 		return func() { p.boot(node) }
 	case PmxcfsHangs:
-		set(pmxcfs, blocked)
-		return func() { p.later(haRound, func() { p.restartHung(node) }) } // systemd waits, and then kills it
+		p.pve.Pause(node, pvesim.Pmxcfs)
+		return func() { p.later(pvesim.Round, startPmxcfs) } // systemd waits, and then kills it
 	case PmxcfsStops:
-		set(pmxcfs, notRunning)
-		return func() { p.later(time.Second, func() { p.restartHung(node) }) }
+		p.pve.Stop(node, pvesim.Pmxcfs)
+		return func() { p.later(time.Second, startPmxcfs) }
 	case CorosyncStops, CorosyncDies:
-		p.world.Stop(Stoppage{map[ActKind]Process{CorosyncStops: CorosyncStopped, CorosyncDies: CorosyncKilled}[a.Kind], node})
-		return func() { p.world.Start(Stoppage{CorosyncStopped, node}) }
+		p.world.Stop(Stoppage{map[ActKind]fault.What{CorosyncStops: fault.CorosyncStopped, CorosyncDies: fault.CorosyncKilled}[a.Kind], node})
+		return func() { p.world.Start(Stoppage{fault.CorosyncStopped, node}) }
 	case CorosyncHangs:
 		p.paused[node] = p.world.Now().Add(a.Lasts)
 		p.world.Pause(node, a.Lasts)
 	case LRMBlocked, CRMBlocked:
-		run := func(n *pveNode) *runState { return &daemon(n).run }
-		set(run, blocked)
-		return func() { set(run, running) }
+		p.pve.Pause(node, daemon)
+		return func() { p.pve.Continue(node, daemon) }
 	case LRMKilled, CRMKilled:
-		p.on(node, func(n *pveNode) { p.pve.kill(n, daemon(n)) })
+		p.pve.Kill(node, daemon)
 	}
 	return func() {}
 }
 
-// restartHung starts pmxcfs again, unless the node has been reset meanwhile.
-func (p *haPlay) restartHung(node uint32) {
-	p.on(node, func(n *pveNode) {
-		if n.on && n.pmxcfs != running {
-			p.pve.startPmxcfs(n)
-		}
-	})
-}
-
 // cut begins a fault of the network, and returns its repair.
 func (p *haPlay) cut(a Act) (repair func()) {
-	p.cuts = []Fault{p.Cluster.Isolate([]uint32{a.Node})}
+	p.cuts = []Failure{p.Cluster.Isolate([]uint32{a.Node})}
 	if a.Kind == AllCut {
-		p.cuts = []Fault{p.Cluster.Between(p.Cluster.all(), p.Cluster.all(), AllLinks, 1)}
+		p.cuts = []Failure{p.Cluster.Between(p.Cluster.all(), p.Cluster.all(), AllLinks, 1)}
 	}
 	p.setNetwork()
 
@@ -283,25 +267,31 @@ func (p *haPlay) cut(a Act) (repair func()) {
 	}
 }
 
-// endHA stops the LRM and then the CRM of a node, and waits for both.
-func (p *haPlay) endHA(node uint32, mode string) {
-	n := p.pve.node(node)
+// endHA stops the LRM and then the CRM of a node, and waits for both. If the node stays off, HA will recover its guests.
+func (p *haPlay) endHA(node uint32, staysOff bool) {
+	if staysOff {
+		p.pve.ShutDownLRM(node)
+	} else {
+		p.pve.Stop(node, pvesim.LRM)
+	}
+	p.awaitEnd(node, pvesim.LRM)
 
-	p.on(node, func(n *pveNode) { p.pve.stopLRM(n, mode) })
-	p.until(lockExpires+fenceDelay, func() bool { return n.lrm.run == notRunning })
+	p.pve.Stop(node, pvesim.CRM)
+	p.awaitEnd(node, pvesim.CRM)
+}
 
-	p.on(node, func(n *pveNode) { n.crm.mode = "shutdown" })
-	p.until(fenceDelay, func() bool { return n.crm.run == notRunning })
+func (p *haPlay) awaitEnd(node uint32, s pvesim.Service) {
+	p.until(pvesim.LockExpires+pvesim.FenceDelay, func() bool { return !p.pve.State(node).Runs[s] })
 }
 
 // shutDown shuts a node down as systemd does.
-func (p *haPlay) shutDown(node uint32, mode string) {
+func (p *haPlay) shutDown(node uint32, staysOff bool) {
 	p.oracle.tell("%s shuts down", p.name(node))
 	p.world.StopAgent(node)
-	p.endHA(node, mode)
-	p.on(node, func(n *pveNode) { n.mux.disabled = true })
+	p.endHA(node, staysOff)
+	p.pve.StopWatchdog(node)
 
-	p.world.Stop(Stoppage{CorosyncStopped, node})
+	p.world.Stop(Stoppage{fault.CorosyncStopped, node})
 	p.pass(2 * time.Second)
 	p.powerOff(node)
 }
@@ -312,38 +302,38 @@ func (p *haPlay) work(a Act) {
 
 	switch a.Kind {
 	case RestartCorosync:
-		p.world.Stop(Stoppage{CorosyncStopped, a.Node})
+		p.world.Stop(Stoppage{fault.CorosyncStopped, a.Node})
 		p.pass(a.Lasts)
-		p.world.Start(Stoppage{CorosyncStopped, a.Node})
+		p.world.Start(Stoppage{fault.CorosyncStopped, a.Node})
 	case RestartPmxcfs:
-		p.on(a.Node, func(n *pveNode) { n.pmxcfs = notRunning })
+		p.pve.Stop(a.Node, pvesim.Pmxcfs)
 		p.pass(a.Lasts)
-		p.on(a.Node, p.pve.startPmxcfs)
+		p.pve.Start(a.Node, pvesim.Pmxcfs)
 	case RestartLRM:
-		p.on(a.Node, func(n *pveNode) { p.pve.stopLRM(n, "restart") })
-		p.until(fenceDelay, func() bool { return p.pve.node(a.Node).lrm.run == notRunning })
+		p.pve.Stop(a.Node, pvesim.LRM)
+		p.awaitEnd(a.Node, pvesim.LRM)
 		p.pass(a.Lasts)
-		p.on(a.Node, func(n *pveNode) { p.pve.start(&n.lrm, lrmIdle) })
+		p.pve.Start(a.Node, pvesim.LRM)
 	case RollingReboot:
 		for _, node := range p.Cluster.all() {
-			p.shutDown(node, "restart")
+			p.shutDown(node, false)
 			p.pass(a.Lasts * 10)
 			p.boot(node)
-			p.pass(4 * haRound)
+			p.pass(4 * pvesim.Round)
 		}
 	case Shutdown:
-		p.shutDown(a.Node, "shutdown")
-		p.pass(lockExpires + fenceDelay/2)
+		p.shutDown(a.Node, true)
+		p.pass(pvesim.LockExpires + pvesim.FenceDelay/2)
 		p.boot(a.Node)
 	case Rejoin:
 		p.rejoin(a)
 	}
-	p.pass(fenceDelay)
+	p.pass(pvesim.FenceDelay)
 }
 
 // configure gives the nodes of a layout its corosync.conf, in which another node is a member or no longer is.
 func (p *haPlay) configure(c Cluster, node uint32, member bool) {
-	p.on(node, func(n *pveNode) { n.removed, n.standalone = !member, !member })
+	p.pve.SetMember(node, member)
 	for _, id := range c.all() {
 		p.world.SetConf(id, c.Conf())
 	}
@@ -351,12 +341,12 @@ func (p *haPlay) configure(c Cluster, node uint32, member bool) {
 
 // rejoin removes the last node from the cluster, installs it anew with its agent, and lets it join.
 func (p *haPlay) rejoin(a Act) {
-	p.shutDown(a.Node, "shutdown")
-	p.pass(2 * haRound)
+	p.shutDown(a.Node, true)
+	p.pass(2 * pvesim.Round)
 	p.configure(Cluster{Sites: []int{int(a.Node) - 1}, Links: p.Cluster.Links}, a.Node, false)
 	p.world.SetConf(a.Node, "")
 	p.boot(a.Node)
-	p.pass(fenceDelay + 2*haRound)
+	p.pass(pvesim.FenceDelay + 2*pvesim.Round)
 
 	p.oracle.tell("%s joins", p.name(a.Node))
 	p.configure(p.Cluster, a.Node, true)
@@ -370,6 +360,7 @@ type HAResult struct {
 	Story      []string
 
 	Resets    int           // that happened
+	Hedged    int           // resets that were only called possible
 	Notice    time.Duration // the shortest time from an announcement to a reset that had more than 30 s to come
 	Deadlines int           // repairs at the deadline
 	Normal    int           // pieces of normal work
@@ -378,6 +369,7 @@ type HAResult struct {
 // Add adds the counts of another result.
 func (r *HAResult) Add(o HAResult) {
 	r.Resets += o.Resets
+	r.Hedged += o.Hedged
 	r.Deadlines += o.Deadlines
 	r.Normal += o.Normal
 	r.Notice = min(cmp.Or(r.Notice, o.Notice), cmp.Or(o.Notice, r.Notice))
@@ -385,6 +377,17 @@ func (r *HAResult) Add(o HAResult) {
 
 // String returns the counts.
 func (r HAResult) String() string {
-	return fmt.Sprintf("%d resets, announced at least %v before; %d repairs at the deadline; %d pieces of normal work",
-		r.Resets, r.Notice, r.Deadlines, r.Normal)
+	return fmt.Sprintf("%d resets, announced at least %v before, %d of them only as possible; %d repairs at the deadline; %d pieces of normal work",
+		r.Resets, r.Notice, r.Hedged, r.Deadlines, r.Normal)
+}
+
+// maxHedgedPercent is the share of the resets of a series that the messages may only call possible.
+const maxHedgedPercent = 25
+
+// HedgesErr returns an error if a series has passed because the agents have hedged too often.
+func (r HAResult) HedgesErr() error {
+	if 100*r.Hedged > maxHedgedPercent*r.Resets {
+		return fmt.Errorf("%d of %d resets were only called possible, want at most %d %%", r.Hedged, r.Resets, maxHedgedPercent)
+	}
+	return nil
 }

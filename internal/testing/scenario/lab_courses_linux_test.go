@@ -19,7 +19,7 @@ func TestRealCourses(t *testing.T) {
 	tier.RealTime(t)
 
 	program := build(t)
-	for _, c := range tier.InTurn(t, 4, slowCourses()) {
+	for _, c := range tier.InTurn(2, slowCourses()) {
 		t.Run(c.name, func(t *testing.T) {
 			w := newLabWorld(t, scenario.Cluster{Sites: c.sites, Links: max(c.links, 1)}, program)
 

@@ -30,12 +30,12 @@ func newSilentLine(t *testing.T, holds bool) *silentLine {
 }
 
 func TestRealDropouts(t *testing.T) {
-	tier.Weekly(t, time.Monday)
+	tier.Full(t)
 	playDropouts(t, newSilentLine(t, false))
 }
 
 func TestRealLongStalls(t *testing.T) {
-	tier.Weekly(t, time.Tuesday)
+	tier.Full(t)
 	playDropouts(t, newSilentLine(t, true))
 }
 
@@ -98,7 +98,7 @@ func (w *silentLine) dropOut(count int, length, pause time.Duration) (sent strin
 // TestRealPairsOfStalls checks what the survey assumes: two stalls in a row cost far more tokens than two single ones.
 // It then follows the instruction.
 func TestRealPairsOfStalls(t *testing.T) {
-	tier.Weekly(t, time.Wednesday)
+	tier.Full(t)
 
 	const (
 		pairs         = 8

@@ -21,7 +21,7 @@ import (
 // TestRealHalfHour plays a life on real Corosync with a QDevice, under the rules of package life, and follows the memory and
 // the files of one agent.
 func TestRealHalfHour(t *testing.T) {
-	tier.Weekly(t, time.Saturday)
+	tier.Full(t)
 	lab.Require(t)
 
 	program := build(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -46,7 +47,7 @@ func TestRealSecondCut(t *testing.T) {
 	for _, name := range []string{"first cut", "second cut"} {
 		began := time.Now()
 		sent := w.during(name, func() {
-			w.SetNetwork([]scenario.Fault{c.Isolate([]uint32{2})})
+			w.SetNetwork([]scenario.Failure{c.Isolate([]uint32{2})})
 			w.Sleep(15 * time.Second)
 			w.SetNetwork(nil)
 			w.Sleep(24 * time.Second)
@@ -64,8 +65,8 @@ func TestRealLife(t *testing.T) {
 	c, w := newLifeWorld(t)
 
 	sent := w.during("removal", func() {
-		w.SetNetwork([]scenario.Fault{c.PowerOff([]uint32{4})})
-		w.Stop(scenario.Stoppage{What: scenario.Power, Node: 4})
+		w.SetNetwork([]scenario.Failure{c.PowerOff([]uint32{4})})
+		w.Stop(scenario.Stoppage{What: fault.PowerOff, Node: 4})
 		w.Sleep(15 * time.Second)
 		w.removeNode(4)
 		w.Sleep(12 * time.Second)
@@ -79,11 +80,11 @@ func TestRealLife(t *testing.T) {
 	sent = w.during("shutdown and start", func() {
 		for _, node := range []uint32{3, 2, 1} {
 			w.must(w.agents[node-1].Do(labscenario.Stop))
-			w.Stop(scenario.Stoppage{What: scenario.CorosyncStopped, Node: node})
+			w.Stop(scenario.Stoppage{What: fault.CorosyncStopped, Node: node})
 			w.Sleep(9 * time.Second)
 		}
 		for _, node := range []uint32{1, 2, 3} {
-			w.Start(scenario.Stoppage{What: scenario.Power, Node: node})
+			w.Start(scenario.Stoppage{What: fault.PowerOff, Node: node})
 			w.Sleep(8 * time.Second)
 		}
 		w.Sleep(8 * time.Second)

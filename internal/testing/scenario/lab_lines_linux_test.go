@@ -20,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/slowfault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 var lineLasts = flag.Duration("line-lasts", 30*time.Minute, "how long each line of TestRealLines lasts; its cure comes halfway")
@@ -27,7 +28,7 @@ var lineLasts = flag.Duration("line-lasts", 30*time.Minute, "how long each line 
 // TestRealLines plays a generated line that costs tokens beside real daemons, and applies the setting in the
 // instruction halfway.
 func TestRealLines(t *testing.T) {
-	tier.Weekly(t, time.Thursday)
+	tier.Full(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
@@ -40,7 +41,7 @@ func TestRealLines(t *testing.T) {
 // TestRealPulses does the same with a line that loses packets in pulses. One comes every 10 s, so each count of
 // ten seconds holds a whole pulse. Much heavier pulses split the cluster, and are no slow fault.
 func TestRealPulses(t *testing.T) {
-	tier.Weekly(t, time.Friday)
+	tier.Full(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
@@ -55,7 +56,7 @@ func TestRealPulses(t *testing.T) {
 // playRealLine checks what only real daemons can show: people are told about the line, the cure makes new rings ten times
 // as rare, and the agents see that. The scorecard judges the number and the figures of the messages.
 func playRealLine(t *testing.T, program string, line slowfault.Line) {
-	w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, slowfault.State{})...)}
+	w := &labLine{labWorld: newLabWorld(t, line.Cluster, program, lineRules(line, simnet.Link{})...)}
 
 	start := time.Now()
 	defer func() {
@@ -139,9 +140,9 @@ func (w *labLine) SetLine(l slowfault.Line) {
 
 	start := time.Now()
 	playing.Go(func() {
-		var set slowfault.State
+		var set simnet.Link
 		for ; w.t.Context().Err() == nil; time.Sleep(10 * time.Millisecond) {
-			if now := l.At(time.Since(start)); now != set {
+			if now := l.At(time.Since(start)); now.Loss != set.Loss || now.Delay != set.Delay {
 				set = now
 				if err := w.lab.Hub().Set(lineRules(l, now)...); err != nil {
 					w.t.Error(err)
@@ -152,7 +153,7 @@ func (w *labLine) SetLine(l slowfault.Line) {
 }
 
 // lineRules returns the rules with which the paths of a line are in a state.
-func lineRules(l slowfault.Line, s slowfault.State) (all []impair.Rule) {
+func lineRules(l slowfault.Line, s simnet.Link) (all []impair.Rule) {
 	for _, from := range l.Cluster.Nodes() {
 		for _, to := range l.Cluster.Nodes() {
 			if from.ID == to.ID {

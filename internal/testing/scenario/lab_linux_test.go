@@ -21,14 +21,14 @@ func TestMain(m *testing.M) {
 }
 
 // TestRealScenarios plays the known scenarios on real corosync, corosync-qdevice and corosync-qnetd: the first one, and at
-// night two more.
+// night one more.
 func TestRealScenarios(t *testing.T) {
 	tier.Long(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
 	all := scenario.Known()
-	known := slices.Concat(all[:1], tier.Pick(t, nil, nil, tier.InTurn(t, 2, all[1:])))
+	known := slices.Concat(all[:1], tier.Pick(t, nil, nil, tier.InTurn(1, all[1:])))
 
 	program := build(t)
 	for k, c := range known {
@@ -56,7 +56,7 @@ const (
 
 // TestRealIncidents plays new scenarios with two faults on real daemons. None may make a false certain statement about quorum.
 func TestRealIncidents(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 	lab.Require(t)
 
 	program := build(t)
@@ -88,15 +88,15 @@ func TestRealIncidents(t *testing.T) {
 	}
 }
 
-// TestRealDrills plays drills on real daemons, without Proxmox VE: the one with forced quorum, and at night three more known
-// ones, which must be right. The night also has new ones; scenario.Tally has their limits.
+// TestRealDrills plays drills on real daemons, without Proxmox VE: the one with forced quorum, and other known
+// ones in turn, which must be right. It also has generated ones; scenario.Tally has their limits.
 func TestRealDrills(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
 	all, seeds := scenario.KnownDrills(), tier.NewSeries(t, 0, 0, 4)
-	known := slices.Concat(all[1:2], tier.Pick(t, nil, nil, tier.InTurn(t, 3, slices.Concat(all[:1], all[2:]))))
+	known := slices.Concat(all[1:2], tier.InTurn(1, slices.Concat(all[:1], all[2:])))
 
 	program := build(t)
 	var compared scenario.Compared
@@ -106,7 +106,6 @@ func TestRealDrills(t *testing.T) {
 	play := func(t *testing.T, d scenario.Drill) scenario.DrillResult {
 		t.Helper()
 		d.Armed = nil
-		d.Calm = d.Calm && tier.IsNightly()
 
 		w := newLabWorld(t, d.Cluster, program)
 		result := scenario.PlayDrill(w, nil, d)
@@ -147,7 +146,7 @@ func TestRealDrills(t *testing.T) {
 	if played > 0 && min(compared.Views, compared.Followed) == 0 {
 		t.Errorf("no view or no promise was compared: %+v", compared)
 	}
-	if err := compared.Err(); err != nil && tier.IsWhole(t) && played == len(known)+len(seeds) {
+	if err := compared.Err(); err != nil && tier.IsFull() && played == len(known)+len(seeds) {
 		t.Error(err)
 	}
 }

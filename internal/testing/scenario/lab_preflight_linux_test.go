@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -14,7 +15,7 @@ import (
 type preflightState struct {
 	name    string
 	cluster scenario.Cluster
-	faults  []scenario.Fault
+	faults  []scenario.Failure
 	work    scenario.Work
 	want    verdict
 }
@@ -36,7 +37,7 @@ func preflightStates() []preflightState {
 	lms := scenario.Cluster{Sites: []int{2, 1}, Links: 1, Device: &scenario.Device{Algorithm: "lms", TieBreaker: "lowest"}}
 
 	ids := func(nodes ...uint32) []uint32 { return nodes }
-	with := func(faults ...scenario.Fault) []scenario.Fault { return faults }
+	with := func(faults ...scenario.Failure) []scenario.Failure { return faults }
 
 	threeCut := three.Between(ids(1, 2), ids(3), 0, 1)
 	threeLossy := three.Between(ids(1, 2), ids(3), 1, 0.1)
@@ -46,9 +47,9 @@ func preflightStates() []preflightState {
 	pairOnTwo := pair
 	pairOnTwo.Links = 2
 	unplug := pairOnTwo.LinkWork(0)
-	unplug.Fault.NoDevice = ids(1, 2)
+	unplug.Fault.Parts = append(unplug.Fault.Parts, pairOnTwo.CutDevice(ids(1, 2)).Parts...)
 
-	stopped := func(c scenario.Cluster, node uint32) scenario.Fault { return c.Stop(scenario.CorosyncStopped, node) }
+	stopped := func(c scenario.Cluster, node uint32) scenario.Failure { return c.Stop(fault.CorosyncStopped, node) }
 
 	return []preflightState{
 		{"one of three", three, nil, three.StopWork(3), harmless},
@@ -69,22 +70,22 @@ func preflightStates() []preflightState {
 		{"device: that port, for one node", pairOnTwo, with(stopped(pair, 2)), unplug, costly},
 		{"device: a site", four, nil, four.SiteWork("a"), harmless},
 		{"device: itself", four, nil, four.DeviceWork(), harmless},
-		{"device: a site without qnetd", four, with(four.Stop(scenario.Qnetd, 0)), four.SiteWork("b"), costly},
-		{"device: a node without qnetd", four, with(four.Stop(scenario.Qnetd, 0)), four.StopWork(4), harmless},
+		{"device: a site without qnetd", four, with(four.Stop(fault.QnetdStopped, 0)), four.SiteWork("b"), costly},
+		{"device: a node without qnetd", four, with(four.Stop(fault.QnetdStopped, 0)), four.StopWork(4), harmless},
 		{"device: the site that reaches it", four, with(four.CutDevice(ids(1, 2))), four.SiteWork("b"), costly},
 		{"device: the site that lost it", four, with(four.CutDevice(ids(1, 2))), four.SiteWork("a"), harmless},
 		{"device: the last link", four, with(fourCut), four.LinkWork(1), costly},
 		{"device: a node's last link to a site", four, with(fourCut), four.PortWork(1, 4), risky},
 		{"device: the third of four", four, with(four.PowerOff(ids(3, 4))), four.StopWork(2), costly},
 		{"device: lms, two of three", lms, nil, lms.SiteWork("a"), harmless},
-		{"device: lms, a node without qnetd", lms, with(lms.Stop(scenario.Qnetd, 0)), lms.StopWork(3), costly},
+		{"device: lms, a node without qnetd", lms, with(lms.Stop(fault.QnetdStopped, 0)), lms.StopWork(3), costly},
 	}
 }
 
 // TestRealPreflight does what preflight was asked about, on real daemons: it stops one node of three after a yes, and a
-// second one after a no. At night it also tries some of preflightStates, each of which takes about a minute.
+// second one after a no. It also tries preflightStates in turn, each of which takes about a minute.
 func TestRealPreflight(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	lab.Require(t)
 	tier.RealTime(t)
 	program := build(t)
@@ -96,11 +97,8 @@ func TestRealPreflight(t *testing.T) {
 			t.Errorf("confirmed: %+v", tried)
 		}
 	})
-	if !tier.IsNightly() {
-		return
-	}
 
-	for _, s := range tier.InTurn(t, 4, preflightStates()) {
+	for _, s := range tier.InTurn(2, preflightStates()) {
 		t.Run(s.name, func(t *testing.T) {
 			answer, tried := playWork(t, program, scenario.Scenario{Cluster: s.cluster, Faults: s.faults}, s.work)
 

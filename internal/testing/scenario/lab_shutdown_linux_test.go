@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -46,7 +47,7 @@ func (w stoppingWorld) StopAgent(node uint32) {
 
 // Stop lets the agent of a node end before its power goes.
 func (w stoppingWorld) Stop(s scenario.Stoppage) {
-	if s.What == scenario.Power {
+	if s.What == fault.PowerOff {
 		w.must(w.agents[s.Node-1].Do(labscenario.Stop))
 	}
 	w.labWorld.Stop(s)

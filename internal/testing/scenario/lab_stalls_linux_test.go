@@ -58,7 +58,7 @@ var (
 
 // TestRealHostsStandStill stops all programs of each of five nodes now and then, for 1 to 8 s.
 func TestRealHostsStandStill(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 	lab.Require(t)
 	tier.RealTime(t)
 

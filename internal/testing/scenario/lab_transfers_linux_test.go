@@ -33,14 +33,14 @@ type transfer struct {
 // TestRealTransfers: each transfer gets one message and at most one more page, and keeps the cluster at risk. In the first
 // seconds of heavy loss, a lost token is still Not safe. Its end sends one message.
 func TestRealTransfers(t *testing.T) {
-	tier.Nightly(t)
+	tier.Full(t)
 	lab.Require(t)
 	tier.RealTime(t)
 
 	const lasts, settles = 130 * time.Second, 45 * time.Second
 
 	program := build(t)
-	for _, x := range tier.InTurn(t, 1, []transfer{
+	for _, x := range tier.InTurn(1, []transfer{
 		{name: "small port", flows: 8, buffer: 50 * time.Millisecond, atPort: true, says: `b1's port link0 is full`},
 		{name: "small line", flows: 16, buffer: 50 * time.Millisecond, says: `line between .* loses`},
 		{name: "medium line", flows: 2, buffer: 170 * time.Millisecond, says: `line between .* (delays Corosync's packets|jitters)`},

@@ -22,6 +22,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -169,28 +170,24 @@ func (w *labWorld) Sleep(d time.Duration) { time.Sleep(d) }
 
 func (w *labWorld) node(id uint32) *lab.Node { return w.lab.Nodes()[id-1] }
 
-func (w *labWorld) SetNetwork(faults []scenario.Fault) {
+func (w *labWorld) SetNetwork(faults []scenario.Failure) {
 	var rules []impair.Rule
-	for _, f := range faults {
-		for _, p := range f.Paths {
-			r := impair.Rule{From: w.layout.Names(p.A), To: w.layout.Names(p.B), Both: true, Inside: true, Blackout: p.Loss == 1}
-			if p.Loss < 1 {
-				r.Loss, r.Delay = p.Loss, p.Delay
-			}
-			if p.Link != scenario.AllLinks {
-				r.Links = []int{p.Link}
+	for _, failure := range faults {
+		for _, f := range failure.Parts {
+			r := impair.Rule{From: w.layout.Names(f.Nodes), To: []string{deviceSite}, Both: true, Blackout: f.What == fault.Silent || f.What == fault.DeviceCut}
+
+			switch {
+			case f.What.OnPaths():
+				r.To, r.Inside, r.Loss, r.Delay = w.layout.Names(f.Peers), true, f.Loss, f.Wait
+				if f.Link != fault.AllLinks {
+					r.Links = []int{f.Link}
+				}
+			case !f.What.OnDevicePaths() || w.layout.Device == nil:
+				continue
+			case f.What == fault.PoorDevice:
+				r.Loss, r.Delay = fault.PoorDeviceLoss, fault.PoorDeviceDelay
 			}
 			rules = append(rules, r)
-		}
-
-		if len(f.NoDevice) > 0 && w.layout.Device != nil {
-			rules = append(rules, impair.Rule{From: w.layout.Names(f.NoDevice), To: []string{deviceSite}, Both: true, Blackout: true})
-		}
-		if len(f.PoorDevice) > 0 {
-			rules = append(rules, impair.Rule{
-				From: w.layout.Names(f.PoorDevice), To: []string{deviceSite}, Both: true,
-				Loss: scenario.PoorDeviceLoss, Delay: scenario.PoorDeviceDelay,
-			})
 		}
 	}
 
@@ -201,23 +198,23 @@ func (w *labWorld) SetNetwork(faults []scenario.Fault) {
 }
 
 func (w *labWorld) Stop(s scenario.Stoppage) {
-	if s.What == scenario.Qnetd {
+	if s.What == fault.QnetdStopped {
 		w.must(w.lab.Qnetd().Process().Stop(time.Second))
 		return
 	}
 
 	n := w.node(s.Node)
 	switch s.What {
-	case scenario.Qdevice:
+	case fault.QdeviceStopped:
 		w.noQdevice[s.Node] = true
 		w.must(n.Qdevice().Stop(time.Second))
-	case scenario.Heuristics:
+	case fault.HeuristicsFail:
 		w.must(n.FailHeuristics(true))
-	case scenario.CorosyncStopped:
+	case fault.CorosyncStopped:
 		w.stopCleanly(n)
-	case scenario.CorosyncKilled:
+	case fault.CorosyncKilled:
 		w.kill(n)
-	case scenario.Power:
+	case fault.PowerOff:
 		w.off[s.Node] = true
 		w.must(w.agents[s.Node-1].Do(labscenario.Kill))
 		w.kill(n)
@@ -243,16 +240,16 @@ func (w *labWorld) kill(n *lab.Node) {
 }
 
 func (w *labWorld) Start(s scenario.Stoppage) {
-	if s.What == scenario.Qnetd {
+	if s.What == fault.QnetdStopped {
 		w.must(w.lab.Qnetd().Start())
 		return
 	}
 
 	n := w.node(s.Node)
 	switch s.What {
-	case scenario.Heuristics:
+	case fault.HeuristicsFail:
 		w.must(n.FailHeuristics(false))
-	case scenario.Qdevice:
+	case fault.QdeviceStopped:
 		w.noQdevice[s.Node] = false
 	default:
 		w.startCorosync(n, s.What)
@@ -264,8 +261,8 @@ func (w *labWorld) Start(s scenario.Stoppage) {
 }
 
 // startCorosync starts a node's Corosync, unless the node is off for another reason, and waits until it answers.
-func (w *labWorld) startCorosync(n *lab.Node, stopped scenario.Process) {
-	if stopped == scenario.Power {
+func (w *labWorld) startCorosync(n *lab.Node, stopped fault.What) {
+	if stopped == fault.PowerOff {
 		w.off[n.ID()] = false
 		w.must(w.agents[n.ID()-1].Do(labscenario.Start))
 	}

@@ -46,4 +46,4 @@ func (d Drill) HasChance() bool {
 }
 
 // HasChance reports the same of a scenario.
-func (c Scenario) HasChance() bool { return slices.ContainsFunc(c.Faults, Fault.lossy) }
+func (c Scenario) HasChance() bool { return slices.ContainsFunc(c.Faults, Failure.lossy) }

@@ -3,6 +3,8 @@ package scenario
 import (
 	"slices"
 	"testing"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // TestNamedDrills finds the slips in a case that would otherwise show only at night, or never: a fault that does nothing
@@ -22,9 +24,11 @@ func TestNamedDrills(t *testing.T) {
 
 		for _, s := range d.Steps {
 			f := s.Fault
-			idle := func(p Paths) bool { return len(d.Cluster.pathsBetween(p)) == 0 || p.Loss == 0 && p.Delay == 0 }
+			idle := func(p fault.Fault) bool {
+				return len(d.Cluster.pathsBetween(placeOf(p))) == 0 || p.What == fault.Loses && p.Loss == 0 && p.Wait == 0
+			}
 
-			if len(f.Paths)+len(f.NoDevice)+len(f.Processes)+len(f.PoorDevice) == 0 || slices.ContainsFunc(f.Paths, idle) {
+			if len(f.Parts) == 0 || slices.ContainsFunc(f.OnPaths(), idle) {
 				t.Errorf("%s: %q does nothing", d.Name, f.Name)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // Violation is a breach of one of the rules in the package comment.
@@ -78,7 +79,7 @@ type oracle struct {
 	began  time.Time
 	result Result
 
-	active  []Fault
+	active  []Failure
 	changes int // faults and repairs so far
 	changed time.Time
 	forced  bool // somebody has lowered the expected votes
@@ -151,7 +152,7 @@ func (o *oracle) since(t time.Time) time.Duration { return o.world.Now().Sub(t) 
 func (o *oracle) name(node uint32) string { return o.cluster.list([]uint32{node}) }
 
 // change notes a fault or a repair. Earlier predictions no longer have to come true.
-func (o *oracle) change(what string, active []Fault) {
+func (o *oracle) change(what string, active []Failure) {
 	o.active = active
 	o.changes++
 	o.changed = o.world.Now()
@@ -226,7 +227,7 @@ func (o *oracle) checkWatched(node uint32, r *checker.Report) {
 		return
 	}
 
-	off := slices.ContainsFunc(o.active, func(f Fault) bool { return slices.Contains(f.Processes, Stoppage{Power, node}) })
+	off := slices.ContainsFunc(o.active, func(f Failure) bool { return f.stops(Stoppage{fault.PowerOff, node}) })
 	if off || o.watched[node].IsZero() || r != nil && o.since(r.At) < statementLag {
 		o.watched[node] = o.world.Now()
 	}
@@ -341,11 +342,11 @@ func (o *oracle) follows(node, first uint32) bool {
 
 // oneCleanCut reports whether nothing has happened but one cut that divides the running nodes into two sides.
 func (o *oracle) oneCleanCut() bool {
-	if o.changes != 1 || len(o.active[0].Paths) != 1 || len(o.active[0].Processes) > 0 {
+	if o.changes != 1 || len(o.active[0].OnPaths()) != 1 || len(o.active[0].stoppages()) > 0 {
 		return false
 	}
-	p := o.active[0].Paths[0]
-	return p.Loss == 1 && len(p.A)+len(p.B) == len(o.ids)
+	p := o.active[0].OnPaths()[0]
+	return p.What == fault.Silent && len(p.Nodes)+len(p.Peers) == len(o.ids)
 }
 
 // checkPredictions compares the predictions with the daemons. The faults must have had their effects. A guess is counted,
@@ -377,7 +378,7 @@ func (o *oracle) checkPredictions() {
 // cameTrue reports whether a node's quorum is as predicted. While packets are lost, it can go as predicted and then return.
 func (o *oracle) cameTrue(p prediction) bool {
 	t := o.truths[p.node]
-	wentMeanwhile := !p.quorate && !t.lacked.Before(p.at) && slices.ContainsFunc(o.active, Fault.lossy)
+	wentMeanwhile := !p.quorate && !t.lacked.Before(p.at) && slices.ContainsFunc(o.active, Failure.lossy)
 
 	return t.Quorate == p.quorate || wentMeanwhile
 }

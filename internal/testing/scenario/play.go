@@ -62,7 +62,7 @@ type player struct {
 	Scenario
 	world  World
 	oracle *oracle
-	active []Fault
+	active []Failure
 
 	// also runs after each look of the oracle. It may be nil.
 	also func()
@@ -118,14 +118,18 @@ func (p *player) settle() {
 }
 
 // begin lets a fault begin.
-func (p *player) begin(f Fault) {
+func (p *player) begin(f Failure) {
 	p.active = append(p.active, f)
 	p.oracle.change(f.Name, p.active)
 
 	p.world.SetNetwork(p.active)
-	for _, s := range f.Processes {
+	for _, s := range f.stoppages() {
 		p.world.Stop(s)
 	}
+}
+
+func (p *player) stopped(s Stoppage) bool {
+	return slices.ContainsFunc(p.active, func(f Failure) bool { return f.stops(s) })
 }
 
 // repair ends the oldest fault.
@@ -135,7 +139,7 @@ func (p *player) repair() {
 	p.oracle.change("repaired: "+f.Name, p.active)
 
 	p.world.SetNetwork(p.active)
-	for _, s := range f.Processes {
+	for _, s := range f.stoppages() {
 		p.world.Start(s)
 	}
 }
@@ -150,9 +154,7 @@ func (p *player) try() {
 	t := trials[rand.New(rand.NewPCG(p.Seed, 31)).IntN(len(trials))]
 	f := p.Cluster.failureOf(t.failure)
 	f.Name = fmt.Sprintf("trial of %s, which %s judged: %s", t.failure.Name, t.judge, t.failure.Now.Text)
-	f.Processes = slices.DeleteFunc(f.Processes, func(s Stoppage) bool {
-		return slices.ContainsFunc(p.active, func(o Fault) bool { return slices.Contains(o.Processes, s) })
-	})
+	f = f.without(p.stopped)
 
 	p.begin(f)
 	p.settle()

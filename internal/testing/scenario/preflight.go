@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 const rulePreflight = "preflight"
@@ -20,12 +21,12 @@ type Tried struct{ Yes, No int }
 // Work is a question to preflight, and the fault that does what it asks about.
 type Work struct {
 	Question preflight.Question
-	Fault    Fault
+	Fault    Failure
 }
 
 // StopWork stops Corosync on a node, as a reboot does.
 func (c Cluster) StopWork(node uint32) Work {
-	return Work{preflight.Question{Nodes: c.Names([]uint32{node})}, c.Stop(CorosyncStopped, node)}
+	return Work{preflight.Question{Nodes: c.Names([]uint32{node})}, c.Stop(fault.CorosyncStopped, node)}
 }
 
 // PowerWork takes the power from nodes.
@@ -52,14 +53,14 @@ func (c Cluster) PortWork(link int, node uint32) Work {
 
 // DeviceWork stops the server of the quorum device.
 func (c Cluster) DeviceWork() Work {
-	return Work{preflight.Question{Device: true}, c.Stop(Qnetd, 0)}
+	return Work{preflight.Question{Device: true}, c.Stop(fault.QnetdStopped, 0)}
 }
 
 // PlayPreflight lets the faults of a scenario settle, and then asks preflight some questions. After each answer it does
 // what it asked about, compares who has quorum with the answer, and undoes it. It leaves out faults that lose packets
 // at random, because chance would decide the result.
 func PlayPreflight(w World, c Scenario, questions int) (Result, Tried) {
-	c.Faults = slices.DeleteFunc(slices.Clone(c.Faults), Fault.lossy)
+	c.Faults = slices.DeleteFunc(slices.Clone(c.Faults), Failure.lossy)
 	p := startPreflight(w, c)
 	random := rand.New(rand.NewPCG(c.Seed, 32))
 
@@ -152,15 +153,13 @@ func (p *player) tryWork(asked uint32, work Work, tried *Tried) (a *preflight.An
 
 	f := work.Fault
 	remaining := slices.DeleteFunc(slices.Clone(p.world.Daemon(asked).Members), func(node uint32) bool {
-		return p.lacksQuorum(node) || slices.ContainsFunc(f.Processes, func(s Stoppage) bool { return s.Node == node })
+		return p.lacksQuorum(node) || slices.ContainsFunc(f.stoppages(), func(s Stoppage) bool { return s.Node == node })
 	})
-	f.Processes = slices.DeleteFunc(slices.Clone(f.Processes), func(s Stoppage) bool {
-		return slices.ContainsFunc(p.active, func(o Fault) bool { return slices.Contains(o.Processes, s) })
-	})
+	f = f.without(p.stopped)
 
 	// A node that leaves cleanly has its effect at once, unless a device has to decide.
 	limit := p.oracle.longestSettle
-	if yes && p.Cluster.Device == nil && len(f.Processes) == 1 && f.Processes[0].What == CorosyncStopped {
+	if yes && p.Cluster.Device == nil && len(f.stoppages()) == 1 && f.stoppages()[0].What == fault.CorosyncStopped {
 		limit = restFor
 	}
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // Capture is a run of real Proxmox VE software on nodes pve1, pve2 and so on.
@@ -62,17 +64,15 @@ func (c Capture) cues(start time.Time) []cue {
 //
 // Agents get the real lines at their real times. Corosync and the files are simulated, with renewals in the rhythm that the
 // lines show. Each simulated reset must match a real one, which checks the simulation as well.
-func Replay(w HAWorld, pve *PVE, c HAScenario, capture Capture) HAResult {
+func Replay(w HAWorld, pve *pvesim.Cluster, c HAScenario, capture Capture) HAResult {
 	p := newPlay(w, pve, c)
 	cues := capture.cues(w.Now())
 	act := c.Acts[0]
 
-	pve.do(func() {
-		pve.muted, pve.now = true, w.Now()
-		for _, n := range pve.nodes {
-			pve.keepTime(n, cues)
-		}
-	})
+	pve.Mute(true)
+	for _, n := range c.Cluster.Nodes() {
+		p.keepTime(n, cues)
+	}
 	p.replays = true
 	p.oracle.normal = slices.Contains(normalWork, act.Kind)
 
@@ -91,7 +91,7 @@ func Replay(w HAWorld, pve *PVE, c HAScenario, capture Capture) HAResult {
 		p.obey(x.text, act)
 	}
 
-	pve.do(func() { pve.muted = false })
+	pve.Mute(false)
 	p.oracle.compare(real)
 	return p.end()
 }
@@ -110,26 +110,19 @@ func (o *haOracle) compare(real []trueReset) {
 	}
 }
 
-// keepTime gives the daemons of a node the rhythm of the real ones. watchdog-mux warns in the 51st second after a renewal.
-func (p *PVE) keepTime(n *pveNode, cues []cue) {
-	var renewed time.Time
+// keepTime gives the daemons of a node the rhythm of the real ones.
+func (p *haPlay) keepTime(n Node, cues []cue) {
+	var renewed, warned time.Time
 	for _, x := range cues {
-		if x.line.Host == n.Name && x.line.Kind == logs.LockAcquired && x.at.Sub(p.now) < leadIn {
+		switch {
+		case x.line.Host != n.Name:
+		case x.line.Kind == logs.LockAcquired && x.at.Sub(p.world.Now()) < leadIn:
 			renewed = x.at
+		case x.line.Kind == logs.WatchdogWarning:
+			warned = cmp.Or(warned, x.at)
 		}
 	}
-
-	warns := slices.IndexFunc(cues, func(x cue) bool { return x.line.Host == n.Name && x.line.Kind == logs.WatchdogWarning })
-	if warns >= 0 {
-		at := cues[warns].at
-		n.mux.next = p.now.Truncate(time.Second).Add(time.Duration(at.Nanosecond()))
-		renewed = cmp.Or(renewed, at.Add(-(muxWarnsAt+1)*time.Second))
-	}
-
-	if !renewed.IsZero() {
-		n.lrm.next = p.now.Add(renewed.Sub(p.now) % haRound)
-		n.crm.next = n.lrm.next
-	}
+	p.pve.KeepTime(n.ID, p.world.Now(), renewed, warned)
 }
 
 // named returns the node that a line of the truth is about, or 0.
@@ -159,12 +152,12 @@ func (p *haPlay) obey(text string, act Act) {
 		p.cuts = nil
 		p.setNetwork()
 	case has("pmxcfs SIGKILL"):
-		p.on(node, func(n *pveNode) { n.pmxcfs = notRunning })
+		p.pve.Stop(node, pvesim.Pmxcfs)
 	case has("systemctl reboot", "poweroff"):
 		p.world.StopAgent(node)
 	case has("down rc=0"):
 		p.powerOff(node)
-	case has(" boot") && !p.pve.node(node).on:
+	case has(" boot") && !p.pve.State(node).On:
 		p.bootAgent(node)
 	case has("delnode"):
 		p.configure(Cluster{Sites: []int{int(node) - 1}, Links: 1}, node, false)
@@ -174,61 +167,17 @@ func (p *haPlay) obey(text string, act Act) {
 // follow hands a real line to the agent of its node, and lets the simulated daemons do what it says.
 func (p *haPlay) follow(e logs.Event) {
 	node := p.named(e.Host)
-	if node == 0 || !p.pve.node(node).on {
+	if node == 0 || !p.pve.State(node).On {
 		return
 	}
 	says := func(words string) bool { return strings.Contains(e.Text, words) }
 
 	switch {
 	case e.Program == "corosync" && says("shut down"):
-		p.world.Stop(Stoppage{CorosyncStopped, node})
+		p.world.Stop(Stoppage{fault.CorosyncStopped, node})
 	case e.Program == "corosync":
-		p.world.Start(Stoppage{CorosyncStopped, node})
+		p.world.Start(Stoppage{fault.CorosyncStopped, node})
 	}
 
-	p.on(node, func(n *pveNode) {
-		n.log = append(n.log, e)
-
-		switch {
-		case says("teardown filesystem"):
-			n.pmxcfs = notRunning
-		case says("resolved node name"):
-			p.pve.startPmxcfs(n)
-		case says("clean exit"):
-			n.mux.disabled = true
-		case e.Program == n.crm.program && says("starting server"):
-			p.pve.start(&n.crm, crmSlave)
-		case e.Program == n.crm.program:
-			p.pve.release(&n.crm, managerLock)
-		case e.Program == n.lrm.program:
-			p.pve.followLRM(n, e)
-		}
-	})
-}
-
-// followLRM lets the simulated LRM do what a line of the real one says.
-func (p *PVE) followLRM(n *pveNode, e logs.Event) {
-	d := &n.lrm
-
-	switch says := func(words string) bool { return strings.Contains(e.Text, words) }; {
-	case says("starting server"):
-		p.start(d, lrmIdle)
-	case says("shutdown LRM"):
-		p.stopLRM(n, "shutdown")
-	case says("restart LRM"), says("reboot LRM"):
-		p.stopLRM(n, "restart")
-	case e.Kind == logs.LockLost: // it tries again when the real one has
-		d.run = blocked
-	case e.Kind == logs.LockAcquired && (d.run == blocked || d.fed.IsZero()):
-		p.shared.locks = slices.Clone(p.shared.locks)
-		p.giveLock(d, n.ID, lrmActive)
-		d.run, d.mode = running, "active"
-		p.writeStatus(n)
-		p.sleep(d, haRound)
-	case says("watchdog closed") && d.mode == "active": // disarmed, or in maintenance: it stays idle
-		p.release(d, n.ID)
-		d.run, d.state, d.mode = running, lrmIdle, "disarm"
-	case says("watchdog closed"):
-		p.release(d, n.ID)
-	}
+	p.pve.Follow(node, e)
 }

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // ShutdownWorld is a World whose agents stop and start apart from their Corosync.
@@ -94,15 +97,15 @@ func (s WholeShutdown) String() string {
 }
 
 // PVE returns a Proxmox VE for the cluster, with HA armed on all nodes.
-func (s WholeShutdown) PVE(now time.Time) *PVE {
-	return NewPVE(s.Cluster, s.Cluster.all(), 1, now, rand.New(rand.NewPCG(s.Seed, 89)))
+func (s WholeShutdown) PVE(now time.Time) *pvesim.Cluster {
+	return NewProxmox(s.Cluster, s.Cluster.all(), 1, now, rand.New(rand.NewPCG(s.Seed, 89)))
 }
 
 // shutdownPlay is a WholeShutdown being played.
 type shutdownPlay struct {
 	WholeShutdown
 	world ShutdownWorld
-	pve   *PVE
+	pve   *pvesim.Cluster
 
 	off        []uint32
 	violations []string
@@ -110,7 +113,7 @@ type shutdownPlay struct {
 
 // PlayShutdown plays a shutdown and the start, and watches for a while afterwards. It returns what went wrong: a message,
 // a fence, or a cluster that is not whole at the end. pve is nil in a cluster without Proxmox VE.
-func PlayShutdown(w ShutdownWorld, pve *PVE, s WholeShutdown, afterwards time.Duration) (violations []string) {
+func PlayShutdown(w ShutdownWorld, pve *pvesim.Cluster, s WholeShutdown, afterwards time.Duration) (violations []string) {
 	const joinsWithin = 20 * time.Second
 
 	p := &shutdownPlay{WholeShutdown: s, world: w, pve: pve}
@@ -154,16 +157,16 @@ func (p *shutdownPlay) violate(format string, args ...any) {
 
 // pass lets time pass, also for Proxmox VE.
 func (p *shutdownPlay) pass(d time.Duration) {
-	ring := func(node uint32) ringState {
+	ring := func(node uint32) pvesim.Ring {
 		daemon := p.world.Daemon(node)
-		return ringState{Daemon: daemon, stalled: daemon.Forming}
+		return daemon.Ring(daemon.Forming)
 	}
 
 	for end := p.world.Now().Add(d); p.world.Now().Before(end); {
 		p.world.Sleep(min(haTick, end.Sub(p.world.Now())))
 
 		if p.pve != nil {
-			for _, node := range p.pve.step(p.world.Now(), ring) {
+			for _, node := range p.pve.Step(p.world.Now(), ring) {
 				p.violate("%s is fenced", p.Cluster.list([]uint32{node}))
 			}
 		}
@@ -172,19 +175,16 @@ func (p *shutdownPlay) pass(d time.Duration) {
 
 // prepare stops the LRMs, the managers and the guests, as the guide says. pvestatd has yet to report the last of these.
 func (p *shutdownPlay) prepare() {
-	onAll := func(change func(*pveNode), done func(*pveNode) bool) {
-		for _, n := range p.pve.nodes {
-			p.pve.do(func() { change(n) })
+	for _, service := range []pvesim.Service{pvesim.LRM, pvesim.CRM} {
+		for _, node := range p.Cluster.all() {
+			p.pve.Stop(node, service)
 		}
-		for slices.ContainsFunc(p.pve.nodes, func(n *pveNode) bool { return !done(n) }) {
+		for slices.ContainsFunc(p.Cluster.all(), func(node uint32) bool { return p.pve.State(node).Runs[service] }) {
 			p.pass(haTick)
 		}
 	}
 
-	onAll(func(n *pveNode) { p.pve.stopLRM(n, "restart") }, func(n *pveNode) bool { return n.lrm.run == notRunning })
-	onAll(func(n *pveNode) { n.crm.mode = "shutdown" }, func(n *pveNode) bool { return n.crm.run == notRunning })
-
-	p.pve.do(func() { p.pve.guestsStopped = p.world.Now().Add(haRound) })
+	p.pve.StopGuests()
 }
 
 // do carries out one step.
@@ -196,45 +196,37 @@ func (p *shutdownPlay) do(step shutdownStep) {
 		p.world.StopAgent(node)
 
 	case corosyncStops:
-		p.world.Stop(Stoppage{CorosyncStopped, node})
-		p.onPVE(node, func(n *pveNode) { n.mux.disabled = true })
+		p.world.Stop(Stoppage{fault.CorosyncStopped, node})
+		if p.pve != nil {
+			p.pve.StopWatchdog(node)
+		}
 
 	case powerGoes:
 		p.off = append(p.off, node)
 		p.setNetwork()
-		p.world.Stop(Stoppage{Power, node})
-		p.onPVE(node, func(n *pveNode) { p.pve.powerOff(n) })
+		p.world.Stop(Stoppage{fault.PowerOff, node})
 
 	case nodeBoots:
 		p.off = slices.DeleteFunc(p.off, func(id uint32) bool { return id == node })
 		p.setNetwork()
-		p.onPVE(node, func(n *pveNode) {
-			p.pve.boot(n)
-			p.pve.startPmxcfs(n)
-		})
+		if p.pve != nil {
+			p.pve.PowerOn(node, pvesim.Pmxcfs)
+		}
 		p.world.Boot(node)
 
 	case corosyncStarts:
-		p.world.Start(Stoppage{CorosyncStopped, node})
-		p.onPVE(node, func(n *pveNode) {
-			p.pve.start(&n.crm, crmSlave)
-			p.pve.start(&n.lrm, lrmIdle)
-		})
+		p.world.Start(Stoppage{fault.CorosyncStopped, node})
+		if p.pve != nil {
+			p.pve.Start(node, pvesim.CRM, pvesim.LRM)
+		}
 	}
 }
 
 // setNetwork cuts the paths of the nodes that are off.
 func (p *shutdownPlay) setNetwork() {
-	var faults []Fault
+	var faults []Failure
 	for _, node := range p.off {
 		faults = append(faults, p.Cluster.PowerOff([]uint32{node}))
 	}
 	p.world.SetNetwork(faults)
-}
-
-// onPVE changes the Proxmox VE of a node, if there is one.
-func (p *shutdownPlay) onPVE(node uint32, change func(*pveNode)) {
-	if p.pve != nil {
-		p.pve.do(func() { change(p.pve.node(node)) })
-	}
 }

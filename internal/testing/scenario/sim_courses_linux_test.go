@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	labscenario "github.com/quorumwatch/quorumwatch/corosync/lab/scenario"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scorecard"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -56,7 +57,7 @@ func (c course) simulated(seed uint64) scorecard.Case {
 	}
 
 	for _, w := range c.work {
-		off := scorecard.Fault{What: scorecard.AgentOff, Nodes: []uint32{w.node}, From: courseBegins + w.after, Until: end}
+		off := fault.Fault{What: fault.AgentOff, Nodes: []uint32{w.node}, From: courseBegins + w.after, Until: end}
 		if w.verb == labscenario.Restart {
 			off.Until = off.From + 2*time.Second
 		}

@@ -4,10 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// MaxExcusedPercent is the share of the promises that a series of drills may excuse.
-const MaxExcusedPercent = 15
+// A series of drills may excuse these shares.
+const (
+	MaxExcusedPercent = 15 // of the promises
+	MaxLimitedPercent = 15 // of the sides, which owe no result after a message that stands for further rings
+)
 
 // Tally adds up a series of generated runs, of which a few may break a rule.
 type Tally struct {
@@ -43,11 +48,11 @@ func (t *Tally) AddDrill(r DrillResult) {
 }
 
 // Err returns an error if any run has made a false certain statement about quorum, more than mostWrong have broken another
-// rule, or too many promises were excused.
+// rule, or too many promises or results were excused.
 func (t Tally) Err(mostWrong int) error {
 	var errs []error
 	if t.False > 0 {
-		errs = append(errs, fmt.Errorf("%d of %d runs made a false certain statement about quorum, want none", t.False, t.Runs))
+		errs = append(errs, fmt.Errorf("%d of %d runs made %s, want none", t.False, t.Runs, tier.FalseNote))
 	}
 	if t.Wrong > mostWrong {
 		errs = append(errs, fmt.Errorf("%d of %d runs broke another rule, want at most %d", t.Wrong, t.Runs, mostWrong))
@@ -57,7 +62,15 @@ func (t Tally) Err(mostWrong int) error {
 	if promises := excused + t.Compared.Followed; 100*excused > MaxExcusedPercent*promises {
 		errs = append(errs, fmt.Errorf("%d of %d promises were excused, want at most %d %%", excused, promises, MaxExcusedPercent))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, t.LimitedErr())...)
+}
+
+// LimitedErr returns an error if a series has passed because too many sides owed no result.
+func (t Tally) LimitedErr() error {
+	if c := t.Compared; 100*c.Limited > MaxLimitedPercent*(c.Limited+c.Results) {
+		return fmt.Errorf("%d of %d sides owed no result, want at most %d %%", c.Limited, c.Limited+c.Results, MaxLimitedPercent)
+	}
+	return nil
 }
 
 // String returns the counts in one line. Those of the parts of a series add up.
@@ -68,7 +81,7 @@ func (t Tally) String() string {
 		return text
 	}
 
-	text += fmt.Sprintf(" limited-sides=%d", t.Compared.Limited)
+	text += fmt.Sprintf(" results=%d limited-sides=%d", t.Compared.Results, t.Compared.Limited)
 	text += fmt.Sprintf(" flickers=%d promises-checked=%d deadlines=%d waived=%d excused=%d",
 		t.Compared.Flickers, t.Compared.Followed, t.Compared.Deadlines, t.Compared.Waived, t.Compared.allExcused())
 	for excuse, count := range t.Compared.Excused {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // trial is a next failure of which an agent has said that it may or may not happen.
@@ -15,7 +16,7 @@ type trial struct {
 
 // trials returns the next failures that can be tried now. While a path loses packets, chance decides what follows.
 func (o *oracle) trials() []trial {
-	if slices.ContainsFunc(o.active, Fault.lossy) {
+	if slices.ContainsFunc(o.active, Failure.lossy) {
 		return nil
 	}
 
@@ -35,10 +36,10 @@ func (o *oracle) trials() []trial {
 }
 
 // failureOf returns the fault that a next failure describes.
-func (c Cluster) failureOf(f checker.NextFailure) Fault {
+func (c Cluster) failureOf(f checker.NextFailure) Failure {
 	switch f.Kind {
 	case whatif.ElementDevice:
-		return c.Stop(Qnetd, 0)
+		return c.Stop(fault.QnetdStopped, 0)
 	case whatif.ElementLink:
 		return c.Between(c.all(), c.all(), f.Links[0], 1)
 	case whatif.ElementLine:

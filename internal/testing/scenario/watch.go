@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // Watch lets another package play a course of its own under the rules of Play that hold at every moment.
 type Watch struct{ play *drillPlay }
 
 // NewWatch begins to watch a world that has the cluster. pve is nil in a cluster without Proxmox VE.
-func NewWatch(w World, pve *PVE, c Cluster) Watch {
+func NewWatch(w World, pve *pvesim.Cluster, c Cluster) Watch {
 	o := newOracle(w, c)
 	o.messages = len(w.Messages())
 
@@ -24,7 +25,7 @@ func NewWatch(w World, pve *PVE, c Cluster) Watch {
 // stepPVE advances Proxmox VE. A node that is fenced stays off until the next Repair.
 func (w Watch) stepPVE() {
 	if p := w.play; p.pve != nil {
-		for _, node := range p.pve.step(p.world.Now(), p.ring) {
+		for _, node := range p.pve.Step(p.world.Now(), p.ring) {
 			p.resetNode(node)
 		}
 	}
@@ -51,7 +52,7 @@ func (w Watch) Idle(d time.Duration) {
 }
 
 // Strike lets a fault begin.
-func (w Watch) Strike(f Fault) { w.play.add(f) }
+func (w Watch) Strike(f Failure) { w.play.add(f) }
 
 // Repair ends all faults, and starts the nodes that were fenced.
 func (w Watch) Repair() { w.play.setFaults("all is repaired", nil) }
@@ -69,13 +70,12 @@ func (w Watch) StopHA(node uint32) {
 		return
 	}
 
-	n := pve.node(node)
-	pve.do(func() { pve.stopLRM(n, "restart") })
-	w.Until(lockExpires, func() bool { return n.lrm.run == notRunning })
+	pve.Stop(node, pvesim.LRM)
+	w.Until(pvesim.LockExpires, func() bool { return !pve.State(node).Runs[pvesim.LRM] })
 
-	pve.do(func() { n.crm.mode = "shutdown" })
-	w.Until(fenceDelay, func() bool { return n.crm.run == notRunning })
-	pve.do(func() { n.mux.disabled = true })
+	pve.Stop(node, pvesim.CRM)
+	w.Until(pvesim.FenceDelay, func() bool { return !pve.State(node).Runs[pvesim.CRM] })
+	pve.StopWatchdog(node)
 }
 
 // Ask returns the answer of preflight on a node.

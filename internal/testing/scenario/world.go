@@ -14,7 +14,7 @@ type World interface {
 	Sleep(d time.Duration)
 
 	// SetNetwork makes the paths and the paths to the device as these faults say, and all others healthy.
-	SetNetwork(faults []Fault)
+	SetNetwork(faults []Failure)
 
 	// Stop stops a process or a node. Start starts it again, with whatever ended with it.
 	Stop(s Stoppage)

@@ -4,37 +4,22 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // direct lets a test act while a case is played. until plays it up to a time.
-func direct(t *testing.T, c Case, act func(p *player, until func(time.Duration))) {
+func direct(t *testing.T, c Case, act func(p *recorder, until func(time.Duration))) {
 	tier.NoRace(t)
 
-	synctest.Test(t, func(t *testing.T) {
-		faults := c.timeline()
-
-		p := &player{world: newWorld(t, c, faults), record: &Record{Case: c}}
-		defer p.close()
-		p.prepare(faults)
-
-		act(p, func(end time.Duration) {
-			for p.now() < end {
-				p.agenda.runUntil(p.world, p.now()+tick)
-				synctest.Wait()
-				p.look()
-			}
-		})
-
-		if p.record.Lasts, p.record.Messages = p.now(), p.sent(); t.Failed() || testing.Verbose() {
-			t.Log(p.record.Story(true))
-		}
-	})
+	r := record(t, c, func(p *recorder) { act(p, p.playUntil) })
+	if t.Failed() || testing.Verbose() {
+		t.Log(r.Story(true))
+	}
 }
 
 // statusOf returns what `quorumwatch status` prints, in one line.
@@ -55,21 +40,21 @@ func TestAcknowledgedLoss(t *testing.T) {
 
 	const s = time.Second
 
-	c := Case{Name: "acknowledged", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
-		{What: Loses, Nodes: []uint32{3}, Link: AllLinks, From: 15 * s, Until: 300 * s, Loss: 0.01},
-		{What: Silent, Nodes: []uint32{3}, Link: AllLinks, From: 230 * s, Until: 300 * s},
+	c := Case{Name: "acknowledged", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.Loses, Nodes: []uint32{3}, Link: fault.AllLinks, From: 15 * s, Until: 300 * s, Loss: 0.01},
+		{What: fault.Silent, Nodes: []uint32{3}, Link: fault.AllLinks, From: 230 * s, Until: 300 * s},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		restart := func() {
-			for _, n := range p.nodes {
-				p.stopAgent(n)
-				until(p.now() + 2*s)
-				p.startAgent(n)
-				until(p.now() + 2*s)
+			for _, n := range p.Nodes {
+				n.StopAgent()
+				until(p.Now() + 2*s)
+				n.StartAgent()
+				until(p.Now() + 2*s)
 			}
 		}
-		for _, n := range p.nodes {
+		for _, n := range p.Nodes {
 			n.Config.Settings.Receivers[0].Repeat = 40 * s
 		}
 		restart()
@@ -80,29 +65,29 @@ func TestAcknowledgedLoss(t *testing.T) {
 			p.t.Fatalf("no reminder has the command: %+v", told)
 		}
 
-		if err := p.node(2).Agent.Acknowledge("4", "x"); err == nil {
+		if err := p.Node(2).Agent().Acknowledge("4", "x"); err == nil {
 			p.t.Error("a fault that does not exist was acknowledged")
 		}
-		if err := p.node(2).Agent.Acknowledge("3", "new cable on Friday"); err != nil {
+		if err := p.Node(2).Agent().Acknowledge("3", "new cable on Friday"); err != nil {
 			p.t.Fatal(err)
 		}
 
 		expectShown := func() {
-			for _, n := range p.nodes {
-				if status := statusOf(p.t, n.Agent.Report()); !strings.Contains(status, "acknowledged: new cable on Friday") {
-					p.t.Errorf("%v, %s: %s", p.now(), n.Name, status)
+			for _, n := range p.Nodes {
+				if status := statusOf(p.t, n.Agent().Report()); !strings.Contains(status, "acknowledged: new cable on Friday") {
+					p.t.Errorf("%v, %s: %s", p.Now(), n.Name, status)
 				}
 			}
 		}
 		until(112 * s)
 		expectShown()
 
-		for _, n := range p.nodes { // No agent can learn it from another.
-			p.stopAgent(n)
+		for _, n := range p.Nodes { // No agent can learn it from another.
+			n.StopAgent()
 		}
 		until(115 * s)
-		for _, n := range p.nodes {
-			p.startAgent(n)
+		for _, n := range p.Nodes {
+			n.StartAgent()
 		}
 
 		until(229 * s)
@@ -121,23 +106,23 @@ func TestAcknowledgedLoss(t *testing.T) {
 func TestAcknowledgedSingleLink(t *testing.T) {
 	c := Case{Name: "one link", Seed: 1, Kind: Harmless, Cluster: threeNodes(1), Distance: time.Millisecond}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		namesLink := func() bool {
-			return strings.Contains(p.node(3).Agent.Report().Standing.Headline.String(), "single point")
+			return strings.Contains(p.Node(3).Agent().Report().Standing.Headline.String(), "single point")
 		}
 
 		until(15 * time.Second)
-		findings := p.node(1).Agent.Report().Findings
+		findings := p.Node(1).Agent().Report().Findings
 		k := slices.IndexFunc(findings, func(f checker.Finding) bool { return f.Code == "single-link" })
 		if k < 0 || !namesLink() {
-			p.t.Fatal(statusOf(p.t, p.node(1).Agent.Report()))
+			p.t.Fatal(statusOf(p.t, p.Node(1).Agent().Report()))
 		}
-		if err := p.node(1).Agent.Acknowledge(findings[k].Key, "home lab"); err != nil {
+		if err := p.Node(1).Agent().Acknowledge(findings[k].Key, "home lab"); err != nil {
 			p.t.Fatal(err)
 		}
 
 		until(17 * time.Second)
-		if status := statusOf(p.t, p.node(3).Agent.Report()); namesLink() || !strings.Contains(status, "acknowledged: home lab") {
+		if status := statusOf(p.t, p.Node(3).Agent().Report()); namesLink() || !strings.Contains(status, "acknowledged: home lab") {
 			p.t.Error(status)
 		}
 	})

@@ -17,10 +17,10 @@ func TestBrowser(t *testing.T) {
 	const repair = 4 * time.Minute
 	b := browser.Start(t)
 
-	direct(t, lastingLoss(repair), func(p *player, until func(time.Duration)) {
+	direct(t, lastingLoss(repair), func(p *recorder, until func(time.Duration)) {
 		// Simulated time stands still for as long as the server listens.
 		visit := func(state string, pages map[string][]string) {
-			server := httptest.NewServer(p.node(1).Agent.Handler())
+			server := httptest.NewServer(p.Node(1).Agent().Handler())
 			defer server.Close()
 			defer b.Open(p.t, "about:blank")
 
@@ -39,18 +39,18 @@ func TestBrowser(t *testing.T) {
 		}
 
 		until(repair - 10*time.Second)
-		fault := readRecord(p, p.node(1))[0]
+		found := readRecord(p, p.Node(1))[0]
 		visit("tolerated", map[string][]string{
 			"front": {"which Corosync tolerates"},
-			"sheet": {"It has not ended", fault.sheet.Lead, "corosync.conf has changed the timers"},
+			"sheet": {"It has not ended", found.sheet.Lead, "corosync.conf has changed the timers"},
 			"month": {"so far (open)", "The worst line is link 0 to site b"},
 		})
 
 		until(repair + time.Minute)
-		fault = readRecord(p, p.node(1))[0]
+		found = readRecord(p, p.Node(1))[0]
 		visit("repaired", map[string][]string{
-			"front": {fault.Fault.Past.String()[1:]},
-			"sheet": {"It is over", fault.sheet.Lead, "last sign"},
+			"front": {found.Fault.Past.String()[1:]},
+			"sheet": {"It is over", found.sheet.Lead, "last sign"},
 			"month": {"The worst line is link 0 to site b"},
 		})
 	})

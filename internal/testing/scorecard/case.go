@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/testing/agree"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
@@ -28,10 +30,13 @@ type Case struct {
 	// Busy says that each agent stands still for about 100 ms, several times a minute.
 	Busy bool
 
+	// Starved says that all agents stand still for 0.2 s of each second instead.
+	Starved bool
+
 	// Armed says that all nodes run Proxmox VE with HA, so that a node without quorum is fenced.
 	Armed bool
 
-	Faults []Fault
+	Faults []fault.Fault
 
 	// Script changes what the Faults leave of a path, for a course that they cannot describe. It may be nil.
 	Script func(l *simnet.Link, from, to uint32, link int, now time.Duration)
@@ -44,6 +49,9 @@ type Case struct {
 
 	// DeadlineAt is when an administrator reads the deadline. The faults are repaired at that deadline. Zero means never.
 	DeadlineAt time.Duration
+
+	// ReliefAt is when an administrator takes the emergency step of the newest message on all nodes. Zero means never.
+	ReliefAt time.Duration
 
 	// BootAfter is how long a node that is fenced takes to boot. Zero means that it stays off.
 	BootAfter time.Duration
@@ -94,107 +102,10 @@ const Open Kind = "open"
 
 func (k Kind) isCut() bool { return k == Cut || k == Fence }
 
-// followsWrites reports whether HA renews a watchdog only when the ring has delivered its write.
-func (k Kind) followsWrites() bool { return k.IsWorsening() || k.IsOutage() }
-
 // isSlow reports whether the kind has exactly one slow fault.
 func (k Kind) isSlow() bool {
 	return !k.isCut() && !k.IsWorsening() && !k.IsOutage() && !slices.Contains([]Kind{Harmless, PlannedWork, TwoFaults, Overloaded, Open}, k)
 }
-
-// Fault is one thing that goes wrong, or one piece of planned work.
-type Fault struct {
-	What What
-
-	// Nodes are those that it happens to. A fault of the network lies on the paths between them and Peers, or all others.
-	Nodes []uint32
-	Peers []uint32
-	Link  int // or AllLinks
-
-	From, Until time.Duration
-
-	// Every is the time from one episode to the next, and For the length of each. Without them the fault has no pause.
-	Every, For time.Duration
-
-	// Random makes these two mean values, and gives each node that stalls its own episodes.
-	Random bool
-
-	Loss  float64       // It is a share of the packets in one direction.
-	Wait  time.Duration // It is the wait in a full queue, in one direction.
-	Shape Shape
-
-	// A fault that Worsens or Levels has its size after Rise. It grows with this Power of the time.
-	Rise  time.Duration
-	Power float64
-
-	// A fault that Jitters draws a new delay after each Step.
-	Spread Spread
-	Step   time.Duration
-
-	OneWay bool // Only the packets that Nodes send are affected.
-	AtPort bool // The queue is in the ports of Nodes. That implies OneWay.
-	Device bool // Nodes also lose the quorum device.
-
-	Member Member
-}
-
-// AllLinks is the Link of a fault on all links.
-const AllLinks = scenario.AllLinks
-
-// What is what a fault does.
-type What string
-
-// The faults of the network.
-const (
-	Loses  What = "loss"    // A share of the packets does not arrive.
-	Silent What = "silence" // Nothing arrives.
-	Holds  What = "hold"    // The packets of an episode arrive at its end.
-	Queues What = "queue"   // Packets wait, and a share of them may be dropped.
-
-	Jitters What = "jitter" // Packets wait for a time that changes at random, and keep their order.
-)
-
-// What happens to nodes.
-const (
-	CorosyncStalls What = "stall of Corosync"
-	HostStalls     What = "stall of the host"
-	AgentStalls    What = "stall of the agent"
-	AgentOff       What = "agent stopped"
-	Reboots        What = "reboot"
-	PowerOff       What = "power off"
-
-	CorosyncKilled  What = "Corosync killed"
-	CorosyncStopped What = "Corosync stopped"
-)
-
-func (w What) onPaths() bool {
-	return w == Loses || w == Silent || w == Holds || w == Queues || w == Jitters
-}
-
-func (w What) stalls() bool { return w == CorosyncStalls || w == HostStalls || w == AgentStalls }
-
-// Shape is how the size of a fault changes with time. The zero Shape is constant.
-type Shape string
-
-// The shapes.
-const (
-	Grows    Shape = "growing"  // It reaches its size at the end.
-	Swings   Shape = "swinging" // It moves between a third of its size and three times that, within minutes.
-	Sawtooth Shape = "sawtooth" // The wait rises from half of its size, again and again.
-
-	// These two also change the length of episodes.
-	Worsens Shape = "worsening" // It has its size after Rise, and goes on growing.
-	Levels  Shape = "levelling" // It has its size after Rise, and keeps it.
-)
-
-// Member says that a fault lies in one member of a bond, which has half of the flows of the probes.
-type Member string
-
-// The members.
-const (
-	UsedMember Member = "in the bond member that Corosync uses"
-	IdleMember Member = "in a bond member that Corosync does not use"
-)
 
 // end returns when the last fault ends.
 func (c Case) end() time.Duration {
@@ -222,12 +133,15 @@ func (c Case) String() string {
 	if c.Busy {
 		parts = append(parts, "busy")
 	}
+	if c.Starved {
+		parts = append(parts, "starved")
+	}
 	if c.Armed {
 		parts = append(parts, "armed")
 	}
 
 	for _, f := range c.Faults {
-		parts = append(parts, f.describe(c.Cluster))
+		parts = append(parts, f.Describe(c.Cluster.Names))
 	}
 
 	if c.CureAt > 0 {
@@ -235,6 +149,9 @@ func (c Case) String() string {
 	}
 	if c.DeadlineAt > 0 {
 		parts = append(parts, fmt.Sprintf("repair at the deadline given at %.0f s", c.DeadlineAt.Seconds()))
+	}
+	if c.ReliefAt > 0 {
+		parts = append(parts, fmt.Sprintf("emergency step at %.0f s", c.ReliefAt.Seconds()))
 	}
 	if c.BootAfter > 0 {
 		parts = append(parts, fmt.Sprintf("boots in %.0f s", c.BootAfter.Seconds()))
@@ -245,29 +162,61 @@ func (c Case) String() string {
 	return strings.Join(parts, "; ")
 }
 
-func (f Fault) describe(c scenario.Cluster) string {
-	words := []string{fmt.Sprintf("%.0f-%.0f s", f.From.Seconds(), f.Until.Seconds())}
-	add := func(present bool, format string, args ...any) {
-		if present {
-			words = append(words, fmt.Sprintf(format, args...))
-		}
+// timeline returns the faults with their episodes.
+func (c Case) timeline() []fault.Timed { return fault.Timeline(c.Seed, c.Faults...) }
+
+// noise returns the stalls of the agents.
+func (c Case) noise() []fault.Timed {
+	stalls := fault.Fault{What: fault.AgentStalls, Nodes: allNodes(c.Cluster), From: 5 * time.Second, Until: c.end() + c.Tail}
+
+	switch {
+	case c.Starved:
+		stalls = agree.Starvation(stalls.Nodes, stalls.Until)
+	case c.Busy:
+		stalls.Every, stalls.For, stalls.Random = 15*time.Second, 85*time.Millisecond, true
+	default:
+		return nil
 	}
+	return fault.Timeline(^c.Seed, stalls)
+}
 
-	add(f.Shape != "", "%s", f.Shape)
-	add(true, "%s", f.What)
-	add(f.Wait > 0, "%v", f.Wait)
-	add(f.Loss > 0, "%.3g %%", 100*f.Loss)
-	add(f.Every > 0, "for %v every %v", f.For, f.Every)
-	add(f.Step > 0, "%s, drawn every %v", f.Spread, f.Step)
-	add(f.Rise > 0, "after %.0f s, with the power %g", f.Rise.Seconds(), f.Power)
-	add(f.Random, "at random")
-	add(true, "at %s", strings.Join(c.Names(f.Nodes), " "))
-	add(f.Peers != nil, "towards %s", strings.Join(c.Names(f.Peers), " "))
-	add(f.What.onPaths() && f.Link != AllLinks, "on link %d", f.Link)
-	add(f.OneWay, "one way")
-	add(f.AtPort, "in the port")
-	add(f.Device, "and to the device")
-	add(f.Member != "", "%s", f.Member)
+// Starving returns the same case with agents that are Starved. Its name ends in an "s".
+func (c Case) Starving() Case {
+	c.Name, c.Starved = c.Name+"s", true
+	return c
+}
 
-	return strings.Join(words, " ")
+// nearby is the delay within a site.
+const nearby = 200 * time.Microsecond
+
+// delays returns the delay of each healthy path.
+func (c Case) delays() func(from, to uint32) time.Duration {
+	nodes := c.Cluster.Nodes()
+
+	return func(from, to uint32) time.Duration {
+		if nodes[from-1].Site == nodes[to-1].Site {
+			return nearby
+		}
+		return max(c.Distance, nearby)
+	}
+}
+
+// network returns the paths of the cluster with some faults.
+func (c Case) network(faults ...fault.Timed) *fault.Network {
+	links := make([]int, c.Cluster.Links)
+	for k := range links {
+		links[k] = k
+	}
+	return fault.NewNetwork(allNodes(c.Cluster), links, c.delays(), faults...)
+}
+
+func allNodes(c scenario.Cluster) (ids []uint32) {
+	for _, n := range c.Nodes() {
+		ids = append(ids, n.ID)
+	}
+	return ids
+}
+
+func threeNodes(links int) scenario.Cluster {
+	return scenario.Cluster{Sites: []int{2, 1}, Links: links}
 }

@@ -2,11 +2,14 @@ package scorecard
 
 import (
 	"math"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 func TestGenerate(t *testing.T) {
@@ -25,12 +28,12 @@ func TestGenerate(t *testing.T) {
 
 		for _, f := range c.timeline() {
 			overlaps := false
-			for k, e := range f.episodes {
-				overlaps = overlaps || e.length() <= 0 || k > 0 && e.from < f.episodes[k-1].until
+			for k, e := range f.Episodes {
+				overlaps = overlaps || e.Length() <= 0 || k > 0 && e.From < f.Episodes[k-1].Until
 			}
 
-			if len(f.episodes) == 0 || overlaps || f.Link >= c.Cluster.Links || int(slices.Max(f.Nodes)) > len(c.Cluster.Nodes()) {
-				t.Errorf("%v has the episodes %v", c, f.episodes)
+			if len(f.Episodes) == 0 || overlaps || f.Link >= c.Cluster.Links || int(slices.Max(f.Nodes)) > len(c.Cluster.Nodes()) {
+				t.Errorf("%v has the episodes %v", c, f.Episodes)
 			}
 		}
 	}
@@ -44,14 +47,14 @@ func TestNetwork(t *testing.T) {
 	const ms, s = time.Millisecond, time.Second
 	b1 := []uint32{3}
 
-	c := Case{Cluster: threeNodes(2), Distance: 5 * ms, Faults: []Fault{
-		{What: Loses, Nodes: b1, Link: 0, From: 10 * s, Until: 20 * s, Loss: 0.5, OneWay: true},
-		{What: Silent, Nodes: b1, Link: AllLinks, From: 30 * s, Until: 50 * s, Every: 10 * s, For: s},
-		{What: Holds, Nodes: b1, Link: 1, From: 60 * s, Until: 61 * s},
-		{What: Queues, Nodes: b1, Link: 0, From: 70 * s, Until: 90 * s, Wait: 300 * ms, AtPort: true},
-		{What: Silent, Nodes: b1, Peers: []uint32{2}, Link: 0, From: 100 * s, Until: 110 * s},
+	c := Case{Cluster: threeNodes(2), Distance: 5 * ms, Faults: []fault.Fault{
+		{What: fault.Loses, Nodes: b1, Link: 0, From: 10 * s, Until: 20 * s, Loss: 1, OneWay: true},
+		{What: fault.Silent, Nodes: b1, Link: fault.AllLinks, From: 30 * s, Until: 50 * s, Every: 10 * s, For: s},
+		{What: fault.Holds, Nodes: b1, Link: 1, From: 60 * s, Until: 61 * s},
+		{What: fault.Queues, Nodes: b1, Link: 0, From: 70 * s, Until: 90 * s, Wait: 300 * ms, AtPort: true},
+		{What: fault.Silent, Nodes: b1, Peers: []uint32{2}, Link: 0, From: 100 * s, Until: 110 * s},
 	}}
-	n := newNetwork(c, c.timeline())
+	n := c.network(c.timeline()...)
 
 	for _, x := range []struct {
 		from, to uint32
@@ -74,7 +77,7 @@ func TestNetwork(t *testing.T) {
 		{2, 3, 0, 100 * s, 5 * ms, false},
 		{1, 3, 0, 100 * s, 5 * ms, true},
 	} {
-		if delay, arrives := forCorosync(n.path(x.from, x.to, x.link).at(x.at), 0.25); delay != x.delay || arrives != x.arrives {
+		if delay, arrives := n.Deliver(x.from, x.to, x.link, x.at, rand.New(rand.NewPCG(1, 1))); delay != x.delay || arrives != x.arrives {
 			t.Errorf("%+v: got %v and %v", x, delay, arrives)
 		}
 	}
@@ -82,8 +85,8 @@ func TestNetwork(t *testing.T) {
 
 // TestModelRate: leaving out the pauses between gaps must not change what a gap costs.
 func TestModelRate(t *testing.T) {
-	c := Case{Cluster: threeNodes(1), Faults: []Fault{
-		{What: Silent, Nodes: []uint32{3}, Link: AllLinks, Every: 6 * time.Minute, For: 3500 * time.Millisecond},
+	c := Case{Cluster: threeNodes(1), Faults: []fault.Fault{
+		{What: fault.Silent, Nodes: []uint32{3}, Link: fault.AllLinks, Every: 6 * time.Minute, For: 3500 * time.Millisecond},
 	}}
 
 	if rate, _, err := modelRate(c, nil); err != nil || math.Abs(rate.PerHour-10) > 1 {

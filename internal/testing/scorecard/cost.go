@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // Cost is what one agent uses, with its share of the simulators.
@@ -20,12 +22,15 @@ const (
 	LossyCost   Kind = "cost-lossy"
 )
 
+// IsCost reports whether the kind is one of these.
+func (k Kind) IsCost() bool { return k == HealthyCost || k == LossyCost }
+
 // CostCases returns a healthy line, and one that loses 1 %.
 func CostCases() []Case {
 	line := func(kind Kind, loss float64) Case {
 		return Case{
 			Name: string(kind), Kind: kind, Cluster: threeNodes(1), Distance: 2 * time.Millisecond,
-			Faults: []Fault{{What: Loses, Nodes: []uint32{3}, Link: AllLinks, From: 15 * time.Second, Until: 5 * time.Minute, Loss: loss}},
+			Faults: []fault.Fault{{What: fault.Loses, Nodes: []uint32{3}, Link: fault.AllLinks, From: 15 * time.Second, Until: 5 * time.Minute, Loss: loss}},
 		}
 	}
 	return []Case{line(HealthyCost, 0), line(LossyCost, 0.01)}
@@ -40,7 +45,8 @@ func Measure(t *testing.T, c Case) Result {
 	runtime.ReadMemStats(&before)
 	began := cpuTime()
 
-	r := play(t, c, func(*player) {}, func() {
+	r := record(t, c, func(p *recorder) {
+		p.playAll(func() {})
 		cpu = cpuTime() - began
 		runtime.GC()
 		runtime.ReadMemStats(&after)

@@ -5,10 +5,13 @@
 //
 // Generate makes a Case from a seed, and seeds that follow each other go through all kinds: harmless lines, planned work,
 // slow faults, stalls, and cuts with and without fences. A case is plain data, and prints as one line. It lasts minutes,
-// and ends when its alerts have, or with its Tail. Courses are cases that are written out, for the tests of each commit.
+// and ends when its alerts have, or with its Tail. Stories are cases that are written out, for the tests of each commit.
 // OpenCases are written out, too, and join every run that chooses neither kinds nor a seed.
 //
-// Play runs a case in simulated time, on probe/simnet and corosync/sim. A host that stands still stops its probes, its
+// Each case is played a second time with agents that are starved: all stand still for 0.2 s of each second.
+//
+// Play runs a case with package player. The simulated HA renews a watchdog when the simulated ring has delivered its write,
+// so it can fence nodes that have quorum; TestSimulatedHA compares it with real daemons. A host that stands still stops its probes, its
 // judge and its messages. A Corosync that stands still counts that in stats.schedmiss, and its agent sees it hang after 5 s.
 // The agents have no counters of a kernel, and no tasks of Proxmox VE that would name a load.
 //
@@ -17,6 +20,7 @@
 // The scorecard reads the JSON of each agent's webhook, and its report every 100 ms, so the same cases can be played to
 // any two commits. It reads no words, except the first figure in a subject, and whether nodes may be fenced. A message in
 // which it finds no figure is counted. One rule is no rate, and fails the case: see scenario.FalseRecovery.
+// The oracle of package agree looks on, and each of its rules is a row.
 //
 // # The truth
 //
@@ -41,8 +45,7 @@
 // token is left out. On the others every page is a false alarm, and so is every warning after the first; on a line that
 // has always jittered, the first is one too. A reference rule on one ping a second is played beside the agents.
 //
-// The simulated HA of this set renews a watchdog when the simulated ring has delivered its write, so it can fence nodes that
-// have quorum. TestSimulatedHA compares it with real daemons. A fence was called possible if any earlier message was about
+// A fence was called possible if any earlier message was about
 // a countdown, or had the words that nodes may, will or would be fenced. Its countdown began with the last renewal.
 //
 // The truth deserves a warning from the first lost token on. It deserves a page while the cluster is split, a node lacks quorum
@@ -58,11 +61,11 @@
 // # The table
 //
 // Report prints each figure with its interval of 95 %: Wilson's for a share of cases, and otherwise a bootstrap over the
-// cases. It compares two builds on the cases that both have played, by swapping the results of each case at random. A row
-// is worse beyond chance if less than 1 swap in 400 gives so large a difference; that takes at least nine cases that differ.
-// Times, quantiles and costs only inform. The scorecard fails on a worse row, and on any false statement. Its last rows
-// count what it could not check.
+// cases. It compares two builds on the same cases by swapping the results of each case at random, and on new seeds by
+// dealing all cases out anew. A row is worse beyond chance if less than 1 try in 400 gives so large a difference; that takes
+// at least nine cases that differ. Times, quantiles and costs only inform. The scorecard fails on a worse row, and on any
+// false statement. Its rows under "Not checked" count what it could not check.
 //
-// testdata/stored.jsonl has the results to compare with. After a change of the generator, or one of the product that is
-// accepted, play the cases anew, and replace that file with the results, which `make scorecard` leaves in bin.
+// testdata has a file of results for each Set. After a change of the generator, or one of the product that is accepted,
+// `make scorecard STORE=1` replaces them.
 package scorecard

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -108,13 +109,13 @@ func (g *generator) place() []uint32 {
 }
 
 // add adds a fault on all links that begins first and lasts that long, and returns it for changes.
-func (g *generator) add(what What, lasts time.Duration) *Fault {
-	g.Faults = append(g.Faults, Fault{What: what, Nodes: g.place(), Link: AllLinks, From: g.begin, Until: g.begin + lasts})
+func (g *generator) add(what fault.What, lasts time.Duration) *fault.Fault {
+	g.Faults = append(g.Faults, fault.Fault{What: what, Nodes: g.place(), Link: fault.AllLinks, From: g.begin, Until: g.begin + lasts})
 	return &g.Faults[len(g.Faults)-1]
 }
 
 // addOnOneLink gives the cluster a second link, and adds a fault on one of the two.
-func (g *generator) addOnOneLink(what What, lasts time.Duration) *Fault {
+func (g *generator) addOnOneLink(what fault.What, lasts time.Duration) *fault.Fault {
 	g.Cluster.Links = 2
 
 	f := g.add(what, lasts)
@@ -122,11 +123,22 @@ func (g *generator) addOnOneLink(what What, lasts time.Duration) *Fault {
 	return f
 }
 
-func (f *Fault) comes(every, length time.Duration) { f.Every, f.For = every, length }
+func comes(f *fault.Fault, every, length time.Duration) { f.Every, f.For = every, length }
 
-func (f *Fault) comesAtRandom(every, length time.Duration) {
+func comesAtRandom(f *fault.Fault, every, length time.Duration) {
 	f.Every, f.For, f.Random = every, length, true
 }
+
+// addCut adds a silence as the last fault. Its nodes may lose the quorum device with it.
+func (g *generator) addCut(lasts time.Duration, withDevice func() bool) {
+	cut := *g.add(fault.Silent, lasts)
+	if g.Cluster.Device != nil && withDevice() {
+		cut.What = fault.DeviceCut
+		g.Faults = slices.Insert(g.Faults, len(g.Faults)-1, cut)
+	}
+}
+
+func always() bool { return true }
 
 func (g *generator) harmless() {
 	const lasts = 5 * time.Minute
@@ -134,16 +146,16 @@ func (g *generator) harmless() {
 
 	switch g.rng.IntN(5) {
 	case 0:
-		g.add(Loses, lasts).Loss = g.percent(0.002, 0.01)
+		g.add(fault.Loses, lasts).Loss = g.percent(0.002, 0.01)
 	case 1:
-		g.addOnOneLink(Loses, lasts).Loss = g.percent(0.05, 0.4)
+		g.addOnOneLink(fault.Loses, lasts).Loss = g.percent(0.05, 0.4)
 	case 2:
 		g.Cluster.Links = 2
-		g.add(Loses, lasts).Loss = g.percent(0.02, 0.15)
+		g.add(fault.Loses, lasts).Loss = g.percent(0.02, 0.15)
 	case 3:
-		g.addOnOneLink(Silent, lasts).comesAtRandom(g.seconds(40, 150), g.millis(50, 800))
+		comesAtRandom(g.addOnOneLink(fault.Silent, lasts), g.seconds(40, 150), g.millis(50, 800))
 	default:
-		g.add(Holds, lasts).comesAtRandom(g.seconds(3, 30), g.millis(5, 20))
+		comesAtRandom(g.add(fault.Holds, lasts), g.seconds(3, 30), g.millis(5, 20))
 	}
 }
 
@@ -154,7 +166,7 @@ func (g *generator) plannedWork() {
 
 func (g *generator) addWork(from time.Duration) {
 	all := allNodes(g.Cluster)
-	f := Fault{What: AgentOff, Nodes: []uint32{all[g.rng.IntN(len(all))]}, From: from}
+	f := fault.Fault{What: fault.AgentOff, Nodes: []uint32{all[g.rng.IntN(len(all))]}, From: from}
 
 	switch g.rng.IntN(3) {
 	case 0:
@@ -162,7 +174,7 @@ func (g *generator) addWork(from time.Duration) {
 	case 1:
 		f.Until = from + g.seconds(10, 50)
 	default:
-		f.What, f.Until = Reboots, from+g.seconds(40, 70)
+		f.What, f.Until = fault.Reboots, from+g.seconds(40, 70)
 	}
 	g.Faults = append(g.Faults, f)
 }
@@ -176,56 +188,56 @@ func (g *generator) steadyLoss() {
 		g.Cluster.Links = 2
 	}
 
-	f := g.add(Loses, lasts)
+	f := g.add(fault.Loses, lasts)
 	f.Loss, f.OneWay = loss, g.oneIn(5)
 }
 
 func (g *generator) unevenLoss() {
-	f := g.add(Loses, 4*time.Minute)
+	f := g.add(fault.Loses, 4*time.Minute)
 
 	switch g.rng.IntN(3) {
 	case 0:
-		f.Loss, f.Shape = g.percent(0.2, 1.5), Swings
+		f.Loss, f.Shape = g.percent(0.2, 1.5), fault.Swings
 	case 1:
-		f.Loss, f.Shape = g.percent(1, 6), Grows
+		f.Loss, f.Shape = g.percent(1, 6), fault.Grows
 	default:
 		f.Loss = g.percent(3, 25)
-		f.comesAtRandom(g.seconds(25, 70), g.seconds(3, 12))
+		comesAtRandom(f, g.seconds(25, 70), g.seconds(3, 12))
 	}
 }
 
 func (g *generator) recurringLoss() {
 	every, length := g.seconds(110, 150), g.seconds(20, 45)
 
-	f := g.add(Loses, 2*every+length)
+	f := g.add(fault.Loses, 2*every+length)
 	f.Loss = g.percent(2, 10)
-	f.comes(every, length)
+	comes(f, every, length)
 }
 
 func (g *generator) curedLoss() {
-	g.add(Loses, 4*time.Minute).Loss = g.percent(1, 4)
+	g.add(fault.Loses, 4*time.Minute).Loss = g.percent(1, 4)
 	g.CureAt = g.begin + 2*time.Minute
 }
 
 func (g *generator) gaps() {
-	g.add(Silent, 4*time.Minute).comesAtRandom(g.seconds(12, 70), g.millis(100, 1400))
+	comesAtRandom(g.add(fault.Silent, 4*time.Minute), g.seconds(12, 70), g.millis(100, 1400))
 }
 
 func (g *generator) jitter() {
-	g.add(Holds, 4*time.Minute).comesAtRandom(g.seconds(2, 10), g.millis(40, 130))
+	comesAtRandom(g.add(fault.Holds, 4*time.Minute), g.seconds(2, 10), g.millis(40, 130))
 }
 
 func (g *generator) queue() {
-	f := g.add(Queues, g.seconds(80, 150))
+	f := g.add(fault.Queues, g.seconds(80, 150))
 	f.Wait, f.AtPort = g.millis(100, 900), g.oneIn(2)
 
 	switch g.rng.IntN(5) {
 	case 0:
-		f.Shape = Sawtooth
+		f.Shape = fault.Sawtooth
 	case 1:
-		f.Shape, f.Wait = Grows, g.millis(1000, 3000)
+		f.Shape, f.Wait = fault.Grows, g.millis(1000, 3000)
 	case 2:
-		f.comes(g.seconds(70, 120), g.seconds(25, 45))
+		comes(f, g.seconds(70, 120), g.seconds(25, 45))
 		f.Until = f.From + 2*f.Every + f.For
 	case 3:
 		f.Loss = g.percent(0.2, 2)
@@ -233,46 +245,46 @@ func (g *generator) queue() {
 }
 
 func (g *generator) smallBuffer() {
-	f := g.add(Queues, 2*time.Minute)
-	f.Wait, f.Loss, f.Shape = g.millis(15, 130), g.percent(0.6, 7), Sawtooth
+	f := g.add(fault.Queues, 2*time.Minute)
+	f.Wait, f.Loss, f.Shape = g.millis(15, 130), g.percent(0.6, 7), fault.Sawtooth
 	f.AtPort = g.oneIn(2)
 	f.OneWay = !f.AtPort
 }
 
 func (g *generator) flappingLink() {
 	length := g.seconds(3, 25)
-	g.addOnOneLink(Silent, 4*time.Minute).comesAtRandom(length+g.seconds(10, 60), length)
+	comesAtRandom(g.addOnOneLink(fault.Silent, 4*time.Minute), length+g.seconds(10, 60), length)
 }
 
 func (g *generator) lossySpare() {
-	g.addOnOneLink(Loses, 150*time.Second).Loss = g.percent(1.2, 15)
+	g.addOnOneLink(fault.Loses, 150*time.Second).Loss = g.percent(1.2, 15)
 }
 
 func (g *generator) badBond() {
-	f := g.add(Loses, 4*time.Minute)
-	f.Nodes, f.Loss, f.Member = f.Nodes[:1], g.percent(1.5, 8), UsedMember
+	f := g.add(fault.Loses, 4*time.Minute)
+	f.Nodes, f.Loss, f.Member = f.Nodes[:1], g.percent(1.5, 8), fault.UsedMember
 	if g.oneIn(4) {
-		f.Member = IdleMember
+		f.Member = fault.IdleMember
 	}
 }
 
 func (g *generator) workBeside() {
-	g.add(Loses, 4*time.Minute).Loss = g.percent(0.8, 3)
+	g.add(fault.Loses, 4*time.Minute).Loss = g.percent(0.8, 3)
 	g.addWork(g.begin + g.seconds(80, 120))
 }
 
 func (g *generator) dropouts() {
 	every, length := g.seconds(30, 95), g.millis(1600, 2800)
 
-	f := g.add([]What{Silent, Silent, Holds}[g.rng.IntN(3)], time.Duration(3+g.rng.IntN(3))*every+length)
-	f.comes(every, length)
+	f := g.add([]fault.What{fault.Silent, fault.Silent, fault.Holds}[g.rng.IntN(3)], time.Duration(3+g.rng.IntN(3))*every+length)
+	comes(f, every, length)
 }
 
 func (g *generator) corosyncStalls() {
 	every, length := g.seconds(20, 60), g.millis(2800, 5000)
 
-	f := g.add(CorosyncStalls, time.Duration(g.rng.IntN(3))*every+length)
-	f.comes(every, length)
+	f := g.add(fault.CorosyncStalls, time.Duration(g.rng.IntN(3))*every+length)
+	comes(f, every, length)
 	if f.Nodes = f.Nodes[:1]; g.oneIn(3) {
 		f.Nodes = allNodes(g.Cluster)
 	}
@@ -284,25 +296,25 @@ func (g *generator) twoFaults() {
 	variant := g.rng.IntN(4)
 
 	if variant == 0 { // A spare loses packets, and then the good link fails.
-		spare := g.addOnOneLink(Loses, 3*time.Minute)
+		spare := g.addOnOneLink(fault.Loses, 3*time.Minute)
 		spare.Loss = g.percent(1, 5)
 
 		from := g.begin + g.seconds(60, 90)
-		g.Faults = append(g.Faults, Fault{What: Silent, Nodes: spare.Nodes, Link: 1 - spare.Link, From: from, Until: from + time.Minute})
+		g.Faults = append(g.Faults, fault.Fault{What: fault.Silent, Nodes: spare.Nodes, Link: 1 - spare.Link, From: from, Until: from + time.Minute})
 		return
 	}
 
-	g.add(Loses, 3*time.Minute).Loss = g.percent(0.5, 2.5)
+	g.add(fault.Loses, 3*time.Minute).Loss = g.percent(0.5, 2.5)
 	g.begin += g.seconds(60, 90)
 
 	switch lasts := g.seconds(40, 70); variant {
 	case 1:
-		g.add(Loses, lasts).Loss = g.percent(5, 40)
+		g.add(fault.Loses, lasts).Loss = g.percent(5, 40)
 	case 2:
-		f := g.add(Queues, lasts)
+		f := g.add(fault.Queues, lasts)
 		f.Wait, f.AtPort = g.millis(150, 700), g.oneIn(2)
 	default:
-		g.add(HostStalls, lasts).comesAtRandom(g.seconds(15, 30), g.millis(500, 3000))
+		comesAtRandom(g.add(fault.HostStalls, lasts), g.seconds(15, 30), g.millis(500, 3000))
 	}
 }
 
@@ -314,13 +326,13 @@ func (g *generator) overloaded() {
 
 	lasts := g.seconds(90, 150)
 
-	f := g.add(HostStalls, lasts)
+	f := g.add(fault.HostStalls, lasts)
 	f.Nodes = allNodes(g.Cluster)
-	f.comesAtRandom(g.seconds(20, 45), g.millis(2000, 4600))
+	comesAtRandom(f, g.seconds(20, 45), g.millis(2000, 4600))
 
 	if g.oneIn(3) {
-		loss := g.add(Loses, lasts)
-		loss.Loss, loss.Shape = g.percent(20, 60), Grows
+		loss := g.add(fault.Loses, lasts)
+		loss.Loss, loss.Shape = g.percent(20, 60), fault.Grows
 	}
 }
 
@@ -335,23 +347,23 @@ func (g *generator) cut() {
 	case 0: // It may end before the split.
 		lasts = g.seconds(4, 12)
 	case 1:
-		g.add(PowerOff, lasts)
+		g.add(fault.PowerOff, lasts)
 		return
 	case 2: // It hits a line that has been losing packets.
-		g.add(Loses, time.Minute+lasts).Loss = g.percent(0.5, 4)
+		g.add(fault.Loses, time.Minute+lasts).Loss = g.percent(0.5, 4)
 		g.begin += time.Minute
 	}
 
 	if g.Cluster.Device != nil && lasts > 20*time.Second {
 		lasts += 20 * time.Second
 	}
-	g.add(Silent, lasts).Device = g.Cluster.Device != nil && g.oneIn(2)
+	g.addCut(lasts, func() bool { return g.oneIn(2) })
 }
 
 // fence is a cut of armed nodes. It is repaired at the deadline, or lasts until they are fenced.
 func (g *generator) fence() {
 	g.Armed, g.Tail = true, 0
-	g.add(Silent, 90*time.Second).Device = g.Cluster.Device != nil
+	g.addCut(90*time.Second, always)
 
 	if !g.oneIn(4) {
 		g.DeadlineAt = g.begin + g.seconds(8, 25)

@@ -4,21 +4,23 @@ import (
 	"math"
 	"testing"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 func TestFigureIn(t *testing.T) {
 	for _, x := range []struct {
 		subject string
-		what    What
+		what    fault.What
 		want    float64 // 0: none
 	}{
-		{"[warning] lab: a2 loses 1.2 % of its packets (12 of 1000 in 5 s)", Loses, 0.012},
-		{"[warning] lab: a2 loses packets (30 of 1000 in 7 s)", Loses, 0.03},
-		{"[warning] lab: a2 loses packets", Loses, 0},
-		{"[warning] lab: the line stops for 2.2 s, 5 times in 7 minutes", Silent, 2.2},
-		{"[warning] lab: the port is full: Corosync's packets wait 300 ms", Queues, 0.3},
-		{"[critical] lab: 4 of 5 hosts stood still for up to 8 s", HostStalls, 8},
-		{"[critical] lab: b1 will lose quorum in 5 s", Silent, 0},
+		{"[warning] lab: a2 loses 1.2 % of its packets (12 of 1000 in 5 s)", fault.Loses, 0.012},
+		{"[warning] lab: a2 loses packets (30 of 1000 in 7 s)", fault.Loses, 0.03},
+		{"[warning] lab: a2 loses packets", fault.Loses, 0},
+		{"[warning] lab: the line stops for 2.2 s, 5 times in 7 minutes", fault.Silent, 2.2},
+		{"[warning] lab: the port is full: Corosync's packets wait 300 ms", fault.Queues, 0.3},
+		{"[critical] lab: 4 of 5 hosts stood still for up to 8 s", fault.HostStalls, 8},
+		{"[critical] lab: b1 will lose quorum in 5 s", fault.Silent, 0},
 	} {
 		if got, found := figureIn(x.subject, x.what); found != (x.want > 0) || math.Abs(got-x.want) > 1e-9 {
 			t.Errorf("%s: %v, want %v", x.subject, got, x.want)
@@ -27,7 +29,7 @@ func TestFigureIn(t *testing.T) {
 }
 
 func TestJudgeFigure(t *testing.T) {
-	loss := Case{Faults: []Fault{{What: Loses, Until: time.Minute, Loss: 0.02}}}.timeline()[0]
+	loss := Case{Faults: []fault.Fault{{What: fault.Loses, Until: time.Minute, Loss: 0.02}}}.timeline()[0]
 
 	for subject, want := range map[string]Figure{"2.9 %": TrueFigure, "3.9 %": FalseFigure, "1.2 %": FalseFigure, "some": NoFigure} {
 		if got := judgeFigure(loss, []Message{{At: 30 * time.Second, Status: "firing", Subject: subject}}); got != want {
@@ -40,7 +42,7 @@ func TestStatements(t *testing.T) {
 	const s = time.Second
 
 	// Node 3 is cut off from 10 to 50 s, and has no quorum from 16 to 52 s.
-	c := Case{Cluster: threeNodes(1), Faults: []Fault{{What: Silent, Nodes: []uint32{3}, Link: AllLinks, From: 10 * s, Until: 50 * s}}}
+	c := Case{Cluster: threeNodes(1), Faults: []fault.Fault{{What: fault.Silent, Nodes: []uint32{3}, Link: fault.AllLinks, From: 10 * s, Until: 50 * s}}}
 	q := newQuorumLog(c, c.timeline())
 	for at := tick; at <= 100*s; at += tick {
 		q.note(1, true, false)

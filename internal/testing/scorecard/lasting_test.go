@@ -9,20 +9,21 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // expectState plays a case up to a time, and fails if a running agent shows another state on the way.
-func expectState(p *player, until func(time.Duration), want checker.Safety, end time.Duration) {
-	for p.now() < end {
-		until(p.now() + time.Second)
+func expectState(p *recorder, until func(time.Duration), want checker.Safety, end time.Duration) {
+	for p.Now() < end {
+		until(p.Now() + time.Second)
 
-		for _, n := range p.nodes {
-			if n.Agent == nil {
+		for _, n := range p.Nodes {
+			if n.Agent() == nil {
 				continue
 			}
-			if s := n.Agent.Report().Standing; s.State != want {
-				p.t.Errorf("after %v %s is %v, want %v: %v", p.now(), n.Name, s.State, want, s.Headline)
+			if s := n.Agent().Report().Standing; s.State != want {
+				p.t.Errorf("after %v %s is %v, want %v: %v", p.Now(), n.Name, s.State, want, s.Headline)
 				return
 			}
 		}
@@ -35,17 +36,17 @@ func TestFaultsThatLast(t *testing.T) {
 
 	const begin, toldBy, end = 15 * time.Second, 5 * time.Minute, 75 * time.Minute
 
-	for kind, fault := range map[Kind]Fault{
-		SteadyLoss: {What: Loses, Loss: 0.01},
-		Queue:      {What: Queues, Wait: 250 * time.Millisecond, Shape: Sawtooth},
+	for kind, f := range map[Kind]fault.Fault{
+		SteadyLoss: {What: fault.Loses, Loss: 0.01},
+		Queue:      {What: fault.Queues, Wait: 250 * time.Millisecond, Shape: fault.Sawtooth},
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 
-			fault.Nodes, fault.Link, fault.From, fault.Until = []uint32{3}, AllLinks, begin, end
-			c := Case{Name: "lasting", Seed: 1, Kind: kind, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{fault}}
+			f.Nodes, f.Link, f.From, f.Until = []uint32{3}, fault.AllLinks, begin, end
+			c := Case{Name: "lasting", Seed: 1, Kind: kind, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []fault.Fault{f}}
 
-			direct(t, c, func(p *player, until func(time.Duration)) {
+			direct(t, c, func(p *recorder, until func(time.Duration)) {
 				until(toldBy)
 				expectState(p, until, checker.AtRisk, end-time.Second)
 
@@ -63,11 +64,11 @@ func TestQueueThatGrowsForHours(t *testing.T) {
 
 	const full, end = time.Hour, 2 * time.Hour
 
-	c := Case{Name: "growing", Seed: 1, Kind: Queue, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
-		{What: Queues, Nodes: []uint32{3}, Link: AllLinks, From: 15 * time.Second, Until: end, Wait: 360 * time.Millisecond, Shape: Grows},
+	c := Case{Name: "growing", Seed: 1, Kind: Queue, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.Queues, Nodes: []uint32{3}, Link: fault.AllLinks, From: 15 * time.Second, Until: end, Wait: 360 * time.Millisecond, Shape: fault.Grows},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		until(full)
 		expectState(p, until, checker.AtRisk, end-time.Second)
 
@@ -84,14 +85,14 @@ func TestQueueOutOfSight(t *testing.T) {
 	const end = 4 * time.Minute
 	b1 := []uint32{3}
 
-	c := Case{Name: "out of sight", Seed: 1, Kind: Queue, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
-		{What: Queues, Nodes: b1, Link: AllLinks, From: 15 * time.Second, Until: end + time.Second, Wait: 200 * time.Millisecond, Shape: Sawtooth},
-		{What: AgentOff, Nodes: b1, From: 90 * time.Second, Until: end + time.Second},
+	c := Case{Name: "out of sight", Seed: 1, Kind: Queue, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.Queues, Nodes: b1, Link: fault.AllLinks, From: 15 * time.Second, Until: end + time.Second, Wait: 200 * time.Millisecond, Shape: fault.Sawtooth},
+		{What: fault.AgentOff, Nodes: b1, From: 90 * time.Second, Until: end + time.Second},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		until(2 * time.Minute)
-		if headline := p.nodes[0].Agent.Report().Standing.Headline.String(); !strings.Contains(headline, "may still be") {
+		if headline := p.Nodes[0].Agent().Report().Standing.Headline.String(); !strings.Contains(headline, "may still be") {
 			p.t.Errorf("a1 says %q, want that the queue may still be full", headline)
 		}
 
@@ -110,12 +111,12 @@ func TestLossWithoutAgent(t *testing.T) {
 	const end = 10 * time.Minute
 	b1 := []uint32{3}
 
-	c := Case{Name: "no agent", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
-		{What: Loses, Nodes: b1, Link: AllLinks, From: 30 * time.Second, Until: end + time.Second, Loss: 0.01},
-		{What: AgentOff, Nodes: b1, From: 15 * time.Second, Until: end + time.Second},
+	c := Case{Name: "no agent", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.Loses, Nodes: b1, Link: fault.AllLinks, From: 30 * time.Second, Until: end + time.Second, Loss: 0.01},
+		{What: fault.AgentOff, Nodes: b1, From: 15 * time.Second, Until: end + time.Second},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		until(end)
 
 		sent := p.sent()
@@ -134,19 +135,19 @@ func TestAcceptedLoss(t *testing.T) {
 	const s, needed, end = time.Second, 7 * time.Minute, 9 * time.Minute
 	b1 := []uint32{3}
 
-	c := Case{Name: "accepted", Seed: 1, Kind: LossySpare, Cluster: threeNodes(2), Distance: 2 * time.Millisecond, Faults: []Fault{
-		{What: Loses, Nodes: b1, Link: 1, From: 15 * s, Until: end, Loss: 0.03},
-		{What: Silent, Nodes: b1, Link: 0, From: needed, Until: end},
+	c := Case{Name: "accepted", Seed: 1, Kind: LossySpare, Cluster: threeNodes(2), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.Loses, Nodes: b1, Link: 1, From: 15 * s, Until: end, Loss: 0.03},
+		{What: fault.Silent, Nodes: b1, Link: 0, From: needed, Until: end},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		until(90 * s)
 		expectState(p, until, checker.AtRisk, 120*s)
 
-		for _, n := range p.nodes {
-			settings := n.Agent.Settings()
+		for _, n := range p.Nodes {
+			settings := n.Agent().Settings()
 			settings.FailingLoss = 0.06
-			n.Agent.Reload(settings)
+			n.Agent().Reload(settings)
 		}
 		until(5 * time.Minute)
 
@@ -171,23 +172,23 @@ func TestLossAfterAlarm(t *testing.T) {
 	const s, cut, end = time.Second, 2 * time.Minute, 7 * time.Minute
 	b1 := []uint32{3}
 
-	c := Case{Name: "loss after an alarm", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []Fault{
-		{What: Loses, Nodes: b1, Link: AllLinks, From: 15 * s, Until: end + s, Loss: 0.018},
-		{What: Silent, Nodes: b1, Link: AllLinks, From: cut, Until: cut + 4*s},
+	c := Case{Name: "loss after an alarm", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.Loses, Nodes: b1, Link: fault.AllLinks, From: 15 * s, Until: end + s, Loss: 0.018},
+		{What: fault.Silent, Nodes: b1, Link: fault.AllLinks, From: cut, Until: cut + 4*s},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
-		for until(time.Minute); p.now() < end; until(p.now() + 50*time.Millisecond) {
-			for _, n := range p.nodes {
-				if n.Agent.Report().Standing.State == checker.Safe {
-					p.t.Errorf("after %v %s is Safe", p.now(), n.Name)
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
+		for until(time.Minute); p.Now() < end; until(p.Now() + 50*time.Millisecond) {
+			for _, n := range p.Nodes {
+				if n.Agent().Report().Standing.State == checker.Safe {
+					p.t.Errorf("after %v %s is Safe", p.Now(), n.Name)
 					return
 				}
 			}
 		}
 
 		hadAlarm := func(i checker.Incident) bool { return len(i.Alarm.Starts) > 0 }
-		if !slices.ContainsFunc(p.nodes[0].Agent.Report().Past, hadAlarm) {
+		if !slices.ContainsFunc(p.Nodes[0].Agent().Report().Past, hadAlarm) {
 			p.t.Error("no incident with an alarm has ended")
 		}
 	})
@@ -195,29 +196,29 @@ func TestLossAfterAlarm(t *testing.T) {
 
 // TestLossOutlastsCut: the repair of a cut is not the end of the loss that came before it.
 func TestLossOutlastsCut(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	const s, cut, repair, end = time.Second, 100 * time.Second, 130 * time.Second, 200 * time.Second
 	b1 := []uint32{3}
 
-	for links, link := range map[int]int{1: AllLinks, 2: 1} {
-		c := Case{Name: "loss around a cut", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(links), Distance: 2 * time.Millisecond, Faults: []Fault{
-			{What: Loses, Nodes: b1, Link: link, From: 15 * s, Until: end + s, Loss: 0.03},
-			{What: Silent, Nodes: b1, Link: link, From: cut, Until: repair},
+	for links, link := range map[int]int{1: fault.AllLinks, 2: 1} {
+		c := Case{Name: "loss around a cut", Seed: 1, Kind: SteadyLoss, Cluster: threeNodes(links), Distance: 2 * time.Millisecond, Faults: []fault.Fault{
+			{What: fault.Loses, Nodes: b1, Link: link, From: 15 * s, Until: end + s, Loss: 0.03},
+			{What: fault.Silent, Nodes: b1, Link: link, From: cut, Until: repair},
 		}}
 
-		direct(t, c, func(p *player, until func(time.Duration)) {
-			for until(repair); p.now() < end; until(p.now() + s) {
-				for _, n := range p.nodes {
-					status := n.Agent.Report().Standing
+		direct(t, c, func(p *recorder, until func(time.Duration)) {
+			for until(repair); p.Now() < end; until(p.Now() + s) {
+				for _, n := range p.Nodes {
+					status := n.Agent().Report().Standing
 					if status.State == checker.Safe || status.State == checker.Recovering {
-						p.t.Errorf("%d links, after %v: %s is %v: %s", links, p.now(), n.Name, status.State, status.Headline)
+						p.t.Errorf("%d links, after %v: %s is %v: %s", links, p.Now(), n.Name, status.State, status.Headline)
 						return
 					}
 				}
 			}
 
-			if status := p.nodes[0].Agent.Report().Standing; !incident.AsksForWork(status.Instruction) {
+			if status := p.Nodes[0].Agent().Report().Standing; !incident.AsksForWork(status.Instruction) {
 				p.t.Errorf("%d links: %s; %s", links, status.Headline, status.Advice)
 			} else {
 				p.t.Logf("%s; %s", status.Headline, status.Advice)

@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // This file asks the model of the ring what a fault would cost if it stayed. A case is too short to show that.
@@ -22,10 +22,6 @@ const (
 
 	// Lighter loss is raised to this share, so that its token losses can be counted.
 	countableLoss = 0.01
-
-	// knet's back-off ends within this time, so longer pauses between short episodes are left out. It is no multiple of
-	// any timer, so that episodes begin at all phases.
-	longestPause = 15137 * time.Millisecond
 )
 
 // withCure returns the cluster of a case after these edits of its corosync.conf.
@@ -47,12 +43,12 @@ func modelRate(c Case, set []string) (rate forecast.Rate, losses int, err error)
 
 	f, scale := c.Faults[0], 1.0
 	f.From, f.Until = 0, ringFor
-	if f.Shape == Grows {
+	if f.Shape == fault.Grows {
 		f.Shape = ""
 	}
 
 	// It takes at least two lost packets to lose the token, so the rate falls at least with the square of the loss.
-	if f.What == Loses && f.Loss < countableLoss {
+	if f.What == fault.Loses && f.Loss < countableLoss {
 		scale = f.Loss * f.Loss / (countableLoss * countableLoss)
 		f.Loss = countableLoss
 	}
@@ -61,40 +57,16 @@ func modelRate(c Case, set []string) (rate forecast.Rate, losses int, err error)
 
 	var stands time.Duration // It is the time that the rings stand for.
 	for ring := 0; ring < maxRings && losses < enoughLosses; ring++ {
-		episodes := f.episodes(rng, longestPause)
+		timed := f.Draw(rng, fault.LongestPause)
 
-		outcome, err := model.Run(cluster.Cluster, newModelNetwork(c, timed{Fault: f, episodes: episodes}, rng), model.Settings{Rand: rng}, ringFor)
+		outcome, err := model.Run(cluster.Cluster, c.network(timed).Model(rng), model.Settings{Rand: rng}, ringFor)
 		if err != nil {
 			return rate, 0, err
 		}
 
 		losses += outcome.Disruptions
-		stands += max(ringFor, time.Duration(len(episodes))*f.Every)
+		stands += max(ringFor, time.Duration(len(timed.Episodes))*f.Every)
 	}
 
-	return forecast.RateOf(float64(losses), scaled(stands, 1/scale)), losses, nil
-}
-
-// modelNetwork is a network with one fault, for the model.
-type modelNetwork struct {
-	network
-	episodes []span
-	rng      *rand.Rand
-}
-
-func newModelNetwork(c Case, f timed, rng *rand.Rand) modelNetwork {
-	return modelNetwork{newNetwork(c, []timed{f}), f.episodes, rng}
-}
-
-// Deliver implements totem.Network.
-func (n modelNetwork) Deliver(p totem.Packet) (time.Duration, bool) {
-	return forCorosync(n.path(uint32(p.From+1), uint32(p.To+1), p.Link).at(p.At), n.rng.Float64())
-}
-
-// CalmUntil lets the ring skip the time between episodes.
-func (n modelNetwork) CalmUntil(now time.Duration) time.Duration {
-	if k := firstNotOver(n.episodes, now); k < len(n.episodes) {
-		return n.episodes[k].from
-	}
-	return now
+	return forecast.RateOf(float64(losses), fault.Scaled(stands, 1/scale)), losses, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -40,7 +41,7 @@ func GenerateOutage(seed uint64) Case {
 	switch g.Kind {
 	case OutageByCut:
 		g.Armed, g.BootAfter = true, g.seconds(25, 120)
-		g.add(Silent, g.seconds(80, 240)).Device = g.Cluster.Device != nil
+		g.addCut(g.seconds(80, 240), always)
 	case OutageByLine:
 		g.Armed, g.BootAfter = true, g.seconds(25, 120)
 		g.badLine()
@@ -62,13 +63,13 @@ func (g *generator) badLine() {
 		before = g.seconds(40, 70)
 	}
 
-	g.addOnLine(Loses, before+lasts).Loss = g.percent(15, 35)
-	jitter := g.addOnLine(Jitters, before+lasts)
-	jitter.Step, jitter.Spread, jitter.Wait = 100*time.Millisecond, Normal, g.millis(50, 200)
+	g.addOnLine(fault.Loses, before+lasts).Loss = g.percent(15, 35)
+	jitter := g.addOnLine(fault.Jitters, before+lasts)
+	jitter.Step, jitter.Spread, jitter.Wait = 100*time.Millisecond, fault.Normal, g.millis(50, 200)
 
 	if before > 0 {
 		g.Cluster.Links = 2
-		spare := g.addOnLine(Silent, before+lasts)
+		spare := g.addOnLine(fault.Silent, before+lasts)
 		spare.Link, spare.From = 1, g.begin+before
 	}
 }

@@ -2,15 +2,22 @@ package scorecard
 
 import (
 	"cmp"
-	"os"
+	"encoding/json"
+	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/testing/agree"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/player"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 const (
@@ -24,46 +31,99 @@ const (
 )
 
 // Play plays a case to whole agents in simulated time.
-func Play(t *testing.T, c Case) *Record { return play(t, c, func(*player) {}, func() {}) }
+func Play(t *testing.T, c Case) *Record {
+	return record(t, c, func(p *recorder) { p.playAll(func() {}) })
+}
 
-// play calls atTick after each tick, and atEnd while the agents still run.
-func play(t *testing.T, c Case, atTick func(*player), atEnd func()) *Record {
+// record starts the cluster of a case, and lets act play it.
+func record(t *testing.T, c Case, act func(*recorder)) *Record {
 	r := &Record{Case: c}
 
-	synctest.Test(t, func(t *testing.T) {
-		faults := c.timeline()
-
-		p := player{world: newWorld(t, c, faults), record: r}
-		defer p.close()
-
-		p.prepare(faults)
-		for !p.done() {
-			p.agenda.runUntil(p.world, p.now()+tick)
-			synctest.Wait()
-			p.look()
-			atTick(&p)
+	config := player.Config{
+		Conf: c.conf(), Seed: c.Seed, Sites: c.Cluster.SitesByNode(), Delay: c.delays(), BootAfter: c.BootAfter,
+		Prepare: func(n *simulation.Node) {
+			n.NoAgent, n.Config.Settings.Receivers[0].Repeat = c.withoutAgents, 4*time.Hour
+		},
+	}
+	if c.Armed {
+		config.Proxmox = func(now time.Time) *pvesim.Cluster {
+			return scenario.NewProxmox(c.Cluster, allNodes(c.Cluster), 1, now, rand.New(rand.NewPCG(c.Seed, 0x707665)))
 		}
+	}
 
-		r.start, r.Lasts, r.Messages = p.Start, p.now(), p.sent()
-		for _, m := range r.Messages {
-			if text := m.Subject + "\n" + m.Text; scenario.FalseRecoveryIn(text) {
-				t.Errorf("%s: %s: %s", c.Name, scenario.RuleRecovering, text)
-			}
-		}
-		for _, s := range p.seen {
-			r.Reports = append(r.Reports, s.report)
-		}
-		atEnd()
+	err := player.Play(t, config, func(t *testing.T, cluster *player.Player) {
+		p := &recorder{Player: cluster, t: t, c: c, record: r, oracle: agree.New(cluster.Cluster, cluster.Planned)}
+		p.prepare()
+		act(p)
+		p.finish()
 	})
+	if err != nil {
+		t.Fatalf("%s: %v", c.Name, err)
+	}
 	return r
 }
 
-// player plays one case, and keeps its record.
-type player struct {
-	*world
+// recorder keeps the record of a case while it is played.
+type recorder struct {
+	*player.Player
+	t      *testing.T
+	c      Case
 	record *Record
-	agenda agenda
+	oracle *agree.Oracle
 	seen   []sighting // by node, from 1
+}
+
+// playAll plays the rest of the case, and calls atTick after each tick.
+func (p *recorder) playAll(atTick func()) {
+	for !p.done() {
+		p.playUntil(p.Now() + tick)
+		atTick()
+	}
+}
+
+func (p *recorder) playUntil(end time.Duration) {
+	for p.Now() < end {
+		p.Sleep(tick)
+		p.look()
+	}
+}
+
+func (p *recorder) finish() {
+	r := p.record
+	r.start, r.Lasts, r.Agreement = p.Start, p.Now(), p.oracle.Result()
+
+	for _, m := range p.sent() {
+		if text := m.Subject + "\n" + m.Text; scenario.FalseRecoveryIn(text) {
+			p.t.Errorf("%s: %s: %s", p.c.Name, scenario.RuleRecovering, text)
+		}
+	}
+	for _, s := range p.seen {
+		r.Reports = append(r.Reports, s.report)
+	}
+	for _, b := range r.Agreement.Breaches {
+		r.tell(b.At, "BREACH   %s: %s", b.Rule, b.Text)
+	}
+}
+
+// sent returns what a receiver has read in the JSON objects of all messages so far, oldest first.
+func (p *recorder) sent() []Message {
+	r := p.record
+
+	for _, n := range p.Sent()[len(r.Messages):] {
+		m := Message{At: n.Received.Sub(p.Start), From: n.From}
+
+		body, err := json.Marshal(webhook.NewBody(n.Notification, true))
+		if err == nil {
+			err = json.Unmarshal(body, &m)
+		}
+		if err != nil {
+			p.t.Error(err)
+		}
+
+		_, m.Key, _ = strings.Cut(m.Key, "/") // It begins with the name of the cluster.
+		r.Messages = append(r.Messages, m)
+	}
+	return slices.Clip(r.Messages)
 }
 
 // sighting is what the player last saw of a node.
@@ -73,38 +133,48 @@ type sighting struct {
 	tokenLosses int
 	unrenewed   time.Duration // It is how long its watchdog has waited.
 
+	off   bool
+	awake time.Duration // It is when its agent was last seen stopped or paused.
+
 	report *checker.Report
 	state  checker.Safety
 	stated bool // The agent has shown a state since its first seconds.
 }
 
-func (p *player) prepare(faults []timed) {
-	p.seen = make([]sighting, len(p.nodes))
-	p.record.quorum = newQuorumLog(p.c, faults)
+func (p *recorder) prepare() {
+	faults := p.c.timeline()
+	p.seen, p.record.quorum = make([]sighting, len(p.Nodes)), newQuorumLog(p.c, faults)
 
-	for _, f := range slices.Concat(faults, p.c.noise()) {
-		p.agenda.plan(p.world, f)
+	p.Plan(slices.Concat(faults, p.c.noise())...)
+	if p.c.Script != nil {
+		script := fault.Script(p.c.Script)
+		script.Until = p.c.ScriptEnds
+		p.Plan(fault.Timeline(p.c.Seed, script)...)
 	}
+
 	for _, f := range faults {
-		for _, e := range f.episodes {
-			if e.length() >= tick {
-				p.record.tell(e.from, "fault    %s at %v for %v", f.What, p.c.Cluster.Names(f.Nodes), e.length().Round(time.Millisecond))
+		for _, e := range f.Episodes {
+			if e.Length() >= tick {
+				p.record.tell(e.From, "fault    %s at %v for %v", f.What, p.c.Cluster.Names(f.Nodes), e.Length().Round(time.Millisecond))
 			}
 		}
 		p.record.tell(f.Until, "fault    end of %s at %v", f.What, p.c.Cluster.Names(f.Nodes))
 	}
 
 	if p.c.CureAt > 0 {
-		p.agenda.add(p.c.CureAt, p.applyCure)
+		p.At(p.c.CureAt, p.applyCure)
 	}
 	if p.c.DeadlineAt > 0 {
-		p.agenda.add(p.c.DeadlineAt, p.readDeadline)
+		p.At(p.c.DeadlineAt, p.readDeadline)
+	}
+	if p.c.ReliefAt > 0 {
+		p.At(p.c.ReliefAt, p.takeEmergencyStep)
 	}
 }
 
 // done reports whether the case has shown all that it can.
-func (p *player) done() bool {
-	after := p.now() - p.c.end()
+func (p *recorder) done() bool {
+	after := p.Now() - p.c.end()
 	if after >= p.c.Tail || p.c.Kind.falls() && p.fallen() {
 		return true
 	}
@@ -113,20 +183,22 @@ func (p *player) done() bool {
 	return after >= shortestTail && len(open(p.sent())) == 0 && !slices.ContainsFunc(p.seen, unsafe)
 }
 
-func (p *player) look() {
+func (p *recorder) look() {
 	split := false
-	for _, n := range p.nodes {
+	for _, n := range p.Nodes {
 		split = p.readDaemon(n) || split
 	}
 	if split {
-		p.record.Split = cmp.Or(p.record.Split, p.now())
+		p.record.Split = cmp.Or(p.record.Split, p.Now())
 		p.record.SplitFor += tick
 	}
 
-	if p.pve != nil {
-		p.stepPVE()
+	if p.c.Armed {
+		p.stepHA()
 	}
-	for _, n := range p.nodes {
+	p.oracle.Look(p.Sent())
+
+	for _, n := range p.Nodes {
 		p.readReport(n)
 	}
 	if p.c.Kind.falls() {
@@ -135,8 +207,8 @@ func (p *player) look() {
 }
 
 // readDaemon notes the truth about a node, and reports whether its ring lacks a member that has not left.
-func (p *player) readDaemon(n *node) (split bool) {
-	r, seen, s := p.record, &p.seen[n.ID-1], n.daemon.Daemon.Status()
+func (p *recorder) readDaemon(n *simulation.Node) (split bool) {
+	r, seen, s := p.record, &p.seen[n.ID-1], p.Driver.Daemon(n.ID).Status()
 
 	if lost := s.SRP.OperationalTokenLost; lost > seen.counter {
 		seen.tokenLosses += int(lost - seen.counter)
@@ -146,8 +218,8 @@ func (p *player) readDaemon(n *node) (split bool) {
 	seen.counter = s.SRP.OperationalTokenLost
 
 	d := truthOf(s, p.Conf().Timeouts().Token)
-	if old := seen.daemon; p.now() > tick && (d.Running != old.Running || d.Quorate != old.Quorate || !slices.Equal(d.Members, old.Members)) {
-		r.tell(p.now(), "corosync %s: running %v, members %v, quorate %v", n.Name, d.Running, d.Members, d.Quorate)
+	if old := seen.daemon; p.Now() > tick && (d.Running != old.Running || d.Quorate != old.Quorate || !slices.Equal(d.Members, old.Members)) {
+		r.tell(p.Now(), "corosync %s: running %v, members %v, quorate %v", n.Name, d.Running, d.Members, d.Quorate)
 	}
 	seen.daemon = d
 	r.quorum.note(n.ID, d.Quorate, d.Deciding || s.Daemon == corosync.DaemonHanging)
@@ -169,15 +241,16 @@ func truthOf(s corosync.Status, token time.Duration) scenario.Daemon {
 }
 
 // readReport notes what somebody sees who looks at a node.
-func (p *player) readReport(n *node) {
-	r, seen, now := p.record, &p.seen[n.ID-1], p.now()
-	if n.Agent == nil || n.gate.closed() {
+func (p *recorder) readReport(n *simulation.Node) {
+	r, seen, now := p.record, &p.seen[n.ID-1], p.Now()
+	if n.Agent() == nil || n.Paused() {
+		seen.awake = now
 		return
 	}
 
-	report := n.Agent.Report()
+	report := p.Report(n.ID)
 	if report == nil || report.Standing == nil || time.Since(report.At) > freshWithin {
-		if now-n.awake > freshWithin {
+		if now-seen.awake > freshWithin {
 			r.Unwatched += tick
 		}
 		return
@@ -203,7 +276,7 @@ func (p *player) readReport(n *node) {
 	}
 	seen.report, seen.state = report, state
 
-	if r.Cure == nil && !p.c.Kind.followsWrites() && len(p.sent()) > 0 {
+	if r.Cure == nil && !p.c.Kind.IsWorsening() && !p.c.Kind.IsOutage() && len(p.sent()) > 0 {
 		if r.Cure = cureIn(report); r.Cure != nil {
 			r.tell(now, "cure     %s proposes %v", n.Name, r.Cure)
 		}
@@ -211,127 +284,38 @@ func (p *player) readReport(n *node) {
 }
 
 // checkRecovery fails the test at the first report that says Recovering beside a fault that goes on.
-func (p *player) checkRecovery(r *checker.Report) {
+func (p *recorder) checkRecovery(r *checker.Report) {
 	if text := scenario.FalseRecovery(r); text != "" && !p.t.Failed() {
-		p.t.Errorf("%s: %s: after %v %s says %q", p.c.Name, scenario.RuleRecovering, p.now(), r.Node.Name, text)
+		p.t.Errorf("%s: %s: after %v %s says %q", p.c.Name, scenario.RuleRecovering, p.Now(), r.Node.Name, text)
 	}
 }
 
-func cureIn(r *checker.Report) []string {
-	if cure := r.Standing.Instruction.Cure; cure != nil {
-		return cure.Set
-	}
+// stepHA advances Proxmox VE, and notes its fences, and how long each watchdog has waited.
+func (p *recorder) stepHA() {
+	r := p.record
 
-	for k := range r.Incidents {
-		if cure := r.Incidents[k].Instruction.Cure; cure != nil {
-			return cure.Set
+	for _, n := range p.StepHA() {
+		r.tell(p.Now(), "fence    %s is reset", n.Name)
+		if r.Fenced == 0 {
+			r.Fenced, r.Countdown = p.Now(), p.Now()-p.seen[n.ID-1].unrenewed
 		}
-	}
-	return nil
-}
-
-// applyCure edits corosync.conf as an agent has proposed, and reloads it.
-func (p *player) applyCure() {
-	if p.record.Cure == nil {
-		p.record.tell(p.now(), "admin    finds no setting to apply")
-		return
-	}
-
-	cured, err := withCure(p.c, p.record.Cure)
-	if err != nil {
-		p.t.Fatal(err)
-	}
-
-	p.record.tell(p.now(), "admin    applies %v", p.record.Cure)
-	if err := p.Reload(string(cured.Text)); err != nil {
-		p.t.Fatal(err)
-	}
-}
-
-// readDeadline plans the repair for the latest deadline that any agent gives, because each of them must hold.
-func (p *player) readDeadline() {
-	p.record.Deadline = NoDeadline
-
-	var latest time.Duration
-	for _, s := range p.seen {
-		if i := s.report.Standing.Instruction; i.Deadline != nil && len(i.Saves) > 0 {
-			p.record.Deadline = NoTimeLeft
-			latest = max(latest, s.report.At.Sub(p.Start)+i.Deadline.Duration())
+		if r.Deadline == Held {
+			r.Deadline = Missed
 		}
+		r.fences = append(r.fences, fence{n.Name, time.Now()})
 	}
 
-	if latest >= p.now()+time.Second {
-		p.record.Deadline = Held
-		p.agenda.add(latest, p.repair)
-	}
-	p.record.tell(p.now(), "admin    reads the deadline: %.1f", latest.Seconds())
-}
-
-func (p *player) repair() {
-	p.record.tell(p.now(), "admin    repairs the network")
-	p.record.quorum.changeAt(p.now())
-
-	p.repaired.Store(true)
-	for _, n := range p.nodes {
-		p.reachDevice(n, !n.dark.Load())
-	}
-}
-
-// stepPVE advances Proxmox VE. A node that is fenced stays off, unless the case has a BootAfter.
-func (p *player) stepPVE() {
-	if p.c.Kind.followsWrites() {
-		p.followWrites()
-	}
-
-	for _, id := range p.pve.Step(time.Now(), p.ring) {
-		p.record.tell(p.now(), "fence    %s is reset", p.node(id).Name)
-		if p.record.Fenced == 0 {
-			p.record.Fenced, p.record.Countdown = p.now(), p.now()-p.seen[id-1].unrenewed
-		}
-		p.record.quorum.changeAt(p.now())
-		if p.record.Deadline == Held {
-			p.record.Deadline = Missed
+	for _, n := range p.Nodes {
+		seen := &p.seen[n.ID-1]
+		if seen.off == n.HasPower() {
+			seen.off = !seen.off
+			r.quorum.changeAt(p.Now())
+			r.tell(p.Now(), "power    %s has power: %v", n.Name, n.HasPower())
 		}
 
-		p.record.fences = append(p.record.fences, fence{p.node(id).Name, time.Now()})
-		p.reset(p.node(id))
+		seen.unrenewed = p.Proxmox.State(n.ID).Unrenewed(time.Now())
+		if p.Now() > p.c.Faults[0].From { // The very first round comes late.
+			r.Unrenewed = max(r.Unrenewed, seen.unrenewed)
+		}
 	}
-}
-
-// reset switches a node off, and boots it later with the files that its agent had written until then.
-func (p *player) reset(n *node) {
-	if p.c.BootAfter == 0 {
-		p.powerOff(n)
-		return
-	}
-
-	written := p.t.TempDir()
-	if err := os.CopyFS(written, os.DirFS(n.Config.StateDir)); err != nil {
-		p.t.Fatal(err)
-	}
-	p.powerOff(n)
-
-	p.agenda.add(p.now()+p.c.BootAfter, func() {
-		p.record.tell(p.now(), "fence    %s boots", n.Name)
-		p.record.quorum.changeAt(p.now())
-
-		n.Config.StateDir = written
-		p.pve.Restart(n.ID)
-		p.boot(n)
-		p.reachDevice(n, !slices.ContainsFunc(p.c.Faults, func(f Fault) bool {
-			return f.Device && slices.Contains(f.Nodes, n.ID) && p.now() < f.Until
-		}))
-	})
-	p.agenda.add(p.now()+p.c.BootAfter+5*time.Second, func() { p.pve.StartHA(n.ID) })
-}
-
-// ring returns the state of a node's Corosync, and whether the token cannot go around its ring.
-func (p *player) ring(id uint32) (d scenario.Daemon, stalled bool) {
-	if d = p.seen[id-1].daemon; p.c.Kind.followsWrites() {
-		return d, false // Each write waits for the ring itself: see followWrites.
-	}
-
-	silent := func(member uint32) bool { return member != id && p.link(id, member, 0, p.now()).Down }
-
-	return d, d.Forming || d.Deciding || slices.ContainsFunc(d.Members, silent)
 }

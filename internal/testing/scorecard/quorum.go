@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 const (
@@ -50,19 +51,19 @@ type quorumLog struct {
 
 	settles time.Duration
 	changes []time.Duration // An episode began or ended then.
-	chance  []span          // Packets were lost or delayed then, so that no silence was sure to last.
+	chance  []fault.Span    // Packets were lost or delayed then, so that no silence was sure to last.
 }
 
-func newQuorumLog(c Case, faults []timed) quorumLog {
+func newQuorumLog(c Case, faults []fault.Timed) quorumLog {
 	q := quorumLog{truth: make([][]votes, len(c.Cluster.Nodes())), settles: settlesWithin}
 	if c.Cluster.Device != nil {
 		q.settles = settlesWithDeviceWithin
 	}
 
 	for _, f := range faults {
-		for _, e := range f.episodes {
-			q.changes = append(q.changes, e.from, e.until)
-			if f.What == Loses || f.What == Queues || f.What == Jitters {
+		for _, e := range f.Episodes {
+			q.changes = append(q.changes, e.From, e.Until)
+			if f.What == fault.Loses || f.What == fault.Queues || f.What == fault.Jitters {
 				q.chance = append(q.chance, e)
 			}
 		}
@@ -128,7 +129,7 @@ func (q *quorumLog) judge(messages []Message) (v verdict) {
 	told := map[[2]uint32]bool{}
 
 	for _, s := range slices.Concat(q.statements, statementsIn(messages)) {
-		during, known := span{s.at - statementLag, s.at + tick}, true
+		during, known := fault.Span{From: s.at - statementLag, Until: s.at + tick}, true
 		if s.future {
 			during, known = q.comesTrueIn(s)
 		}
@@ -147,21 +148,21 @@ func (q *quorumLog) judge(messages []Message) (v verdict) {
 }
 
 // comesTrueIn returns when a prediction must hold, unless the faults change before that.
-func (q *quorumLog) comesTrueIn(s statement) (during span, known bool) {
+func (q *quorumLog) comesTrueIn(s statement) (during fault.Span, known bool) {
 	end := s.at + q.settles
 	first := slices.Min(q.changes)
 
 	changes := func(at time.Duration) bool { return at != first && at > s.at-statementLag && at <= end }
-	byChance := func(e span) bool { return e.from <= end && e.until >= s.at }
+	byChance := func(e fault.Span) bool { return e.From <= end && e.Until >= s.at }
 	played := time.Duration(len(q.truth[0])) * tick
 
-	return span{end - tick, end}, end <= played && !slices.ContainsFunc(q.changes, changes) && !slices.ContainsFunc(q.chance, byChance)
+	return fault.Span{From: end - tick, Until: end}, end <= played && !slices.ContainsFunc(q.changes, changes) && !slices.ContainsFunc(q.chance, byChance)
 }
 
 // contradicts reports whether Corosync said the opposite of a statement during a whole time.
-func (q *quorumLog) contradicts(s statement, during span) bool {
+func (q *quorumLog) contradicts(s statement, during fault.Span) bool {
 	truth := q.truth[s.node-1]
-	truth = truth[min(max(int(during.from/tick)-1, 0), len(truth)):min(int(during.until/tick), len(truth))]
+	truth = truth[min(max(int(during.From/tick)-1, 0), len(truth)):min(int(during.Until/tick), len(truth))]
 
 	return len(truth) > 0 && !slices.Contains(truth, s.says) && !slices.Contains(truth, undecided)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/agree"
 )
 
 // Message is what a receiver reads in the JSON object of a webhook.
@@ -52,10 +53,9 @@ type Record struct {
 	SplitFor    time.Duration // It is how long some ring lacked such a member.
 	Fenced      time.Duration // It is when the first node was reset.
 
-	// These are kept in the WorseningSet.
 	Countdown time.Duration // It is when that node last renewed its watchdog.
 	Unrenewed time.Duration // It is the longest that any watchdog waited for a renewal.
-	moments   []moment      // by tick, from 1
+	moments   []moment      // They are by tick from 1, and only for the WorseningSet.
 
 	Messages []Message
 	Reports  []*checker.Report // They are the last that each node has shown, by id from 1.
@@ -63,6 +63,8 @@ type Record struct {
 	// Watched, Safe and Unwatched are sums over the nodes. An agent that runs but has no fresh report is unwatched.
 	Watched, Safe, Unwatched time.Duration
 	Changes                  int // of state, on all nodes
+
+	Agreement agree.Result
 
 	Cure     []string // It is the first setting that an agent proposed after a message.
 	Deadline Deadline

@@ -15,13 +15,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // ask returns an answer of a node's API.
-func ask[T any](p *player, n *node, path string) (answer T) {
+func ask[T any](p *recorder, n *simulation.Node, path string) (answer T) {
 	w := httptest.NewRecorder()
-	n.Agent.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/api/v1/"+path, nil))
+	n.Agent().Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/api/v1/"+path, nil))
 
 	if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil || w.Code != http.StatusOK {
 		p.t.Fatalf("%s: status %d, %v: %s", path, w.Code, err, w.Body)
@@ -37,7 +39,7 @@ type recorded struct {
 }
 
 // readRecord returns the faults that a node lists, oldest first. It fails if their timeline, sheet or month has other times.
-func readRecord(p *player, n *node) (all []recorded) {
+func readRecord(p *recorder, n *simulation.Node) (all []recorded) {
 	list, m := ask[archive.Incidents](p, n, "incidents"), ask[month.Month](p, n, "month")
 
 	for _, i := range slices.Concat(list.Open, list.Past) {
@@ -78,7 +80,7 @@ func readRecord(p *player, n *node) (all []recorded) {
 }
 
 // expectMessages checks that each closing message has the times and the words of a fault in the list of its sender.
-func expectMessages(p *player, n *node, faults []recorded) {
+func expectMessages(p *recorder, n *simulation.Node, faults []recorded) {
 	clock := func(d time.Duration) string { return p.Start.Add(d).Format("15:04:05 MST") }
 
 	for _, m := range p.sent() {
@@ -98,46 +100,46 @@ func expectMessages(p *player, n *node, faults []recorded) {
 }
 
 // slack returns by how much a recorded edge of a fault may differ from the true one.
-func slack(f *timed) time.Duration {
+func slack(f *fault.Timed) time.Duration {
 	const rate, byChance = 40, 10 // Two directions send 40 packets a second, and ten lost ones are rarely missing in a row.
 
 	switch {
 	case f.Member != "": // Its flows are probed seldom.
 		return time.Minute
-	case f.What == Loses && f.Shape == Grows, f.What == Queues && f.Shape == Grows:
+	case f.What == fault.Loses && f.Shape == fault.Grows, f.What == fault.Queues && f.Shape == fault.Grows:
 		return (f.Until - f.From) / 3
-	case f.What == Loses:
+	case f.What == fault.Loses:
 		return time.Second + time.Duration(byChance/(rate*f.Loss)*float64(time.Second))
-	case f.What == Queues:
+	case f.What == fault.Queues:
 		return 3 * time.Second
-	case f.What.stalls(): // A host tells of its stall afterwards.
+	case f.What.Stalls(): // A host tells of its stall afterwards.
 		return 3 * time.Second
-	case f.What == Holds:
+	case f.What == fault.Holds:
 		return 5*f.Every + 12*time.Second
-	case f.What == PowerOff: // The node needs time to boot.
+	case f.What == fault.PowerOff: // The node needs time to boot.
 		return 10 * time.Second
 	}
 	return 1500 * time.Millisecond
 }
 
 // expectTruth checks that the faults of a list begin and end with episodes of the injected faults, and have their figures.
-func expectTruth(p *player, n *node, faults []recorded) {
+func expectTruth(p *recorder, n *simulation.Node, faults []recorded) {
 	injected := p.c.timeline()
-	near := func(at time.Duration, edge func(span) time.Duration) bool {
-		return slices.ContainsFunc(injected, func(f timed) bool {
-			return slices.ContainsFunc(f.episodes, func(e span) bool { return (edge(e) - at).Abs() <= slack(&f) })
+	near := func(at time.Duration, edge func(fault.Span) time.Duration) bool {
+		return slices.ContainsFunc(injected, func(f fault.Timed) bool {
+			return slices.ContainsFunc(f.Episodes, func(e fault.Span) bool { return (edge(e) - at).Abs() <= slack(&f) })
 		})
 	}
 
 	for _, r := range faults {
-		if !near(r.from, func(e span) time.Duration { return e.from }) {
+		if !near(r.from, func(e fault.Span) time.Duration { return e.From }) {
 			p.t.Errorf("%s: no fault began at %v, as %s did", n.Name, r.from, r.Key)
 		}
 
 		// An entry that is still open may have its last sign amid a fault, but not after it.
-		end := func(e span) time.Duration { return e.until }
+		end := func(e fault.Span) time.Duration { return e.Until }
 		if r.Ended.IsZero() {
-			end = func(e span) time.Duration { return min(max(r.to, e.from), e.until) }
+			end = func(e fault.Span) time.Duration { return min(max(r.to, e.From), e.Until) }
 		}
 		if !near(r.to, end) {
 			p.t.Errorf("%s: no fault ended at %v, as %s did", n.Name, r.to, r.Key)
@@ -146,7 +148,7 @@ func expectTruth(p *player, n *node, faults []recorded) {
 
 	// A single fault without a pause has one entry at most, and known figures.
 	f := &injected[0]
-	if len(injected) > 1 || len(f.episodes) > 1 || f.Shape != "" || f.Member != "" || !f.What.onPaths() || len(faults) == 0 {
+	if len(injected) > 1 || len(f.Episodes) > 1 || f.Shape != "" || f.Member != "" || !f.What.OnPaths() || len(faults) == 0 {
 		return
 	}
 	if len(faults) > 1 {
@@ -156,7 +158,7 @@ func expectTruth(p *player, n *node, faults []recorded) {
 }
 
 // expectFigures compares the count of a loss, or the outage of a cut, with the injected fault.
-func expectFigures(p *player, n *node, r recorded, f Fault) {
+func expectFigures(p *recorder, n *simulation.Node, r recorded, f fault.Fault) {
 	sheet := r.sheet.Figures
 	if sheet == nil {
 		p.t.Errorf("%s has no packets of %s", n.Name, r.Key)
@@ -164,7 +166,7 @@ func expectFigures(p *player, n *node, r recorded, f Fault) {
 	}
 
 	switch f.What {
-	case Loses:
+	case fault.Loses:
 		expectShare := func(where string, lost, sent float64) {
 			if want := f.Loss * sent; sent == 0 || math.Abs(lost-want) > 4*math.Sqrt(want)+0.03*want {
 				p.t.Errorf("%s: %s has %.0f of %.0f packets lost, want %.0f", n.Name, where, lost, sent, want)
@@ -182,7 +184,7 @@ func expectFigures(p *player, n *node, r recorded, f Fault) {
 			p.t.Errorf("%s: the sheet counts the packets of %v, want %v", n.Name, counted, r.to-r.from)
 		}
 
-	case Silent:
+	case fault.Silent:
 		if len(sheet.Stops) != 1 || !r.Ended.IsZero() && (sheet.Stopped()-(f.Until-f.From)).Abs() > 500*time.Millisecond {
 			p.t.Errorf("%s: the sheet has the outages %+v, want one of %v", n.Name, sheet.Stops, f.Until-f.From)
 		}
@@ -206,13 +208,13 @@ func TestRecordOfKinds(t *testing.T) {
 			t.Parallel()
 
 			c.DeadlineAt = 0 // The faults would end earlier than they say.
-			direct(t, c, func(p *player, until func(time.Duration)) {
+			direct(t, c, func(p *recorder, until func(time.Duration)) {
 				for until(c.end()); !p.done(); {
-					until(p.now() + time.Second)
+					until(p.Now() + time.Second)
 				}
 
-				for _, n := range p.nodes {
-					if n.Agent == nil {
+				for _, n := range p.Nodes {
+					if n.Agent() == nil {
 						continue
 					}
 
@@ -229,52 +231,54 @@ func TestRecordOfKinds(t *testing.T) {
 }
 
 // lastingLoss is a line that loses 1.5 % of its packets from 40 s on. Corosync tolerates that after 130 s.
-func lastingLoss(until time.Duration, more ...Fault) Case {
-	loss := Fault{What: Loses, Nodes: []uint32{3}, Link: AllLinks, From: 40 * time.Second, Until: until, Loss: 0.015}
+func lastingLoss(until time.Duration, more ...fault.Fault) Case {
+	loss := fault.Fault{What: fault.Loses, Nodes: []uint32{3}, Link: fault.AllLinks, From: 40 * time.Second, Until: until, Loss: 0.015}
 
 	return Case{
 		Name: "tolerated", Seed: 1, Kind: CuredLoss, Cluster: threeNodes(1), Distance: 2 * time.Millisecond,
-		CureAt: 130 * time.Second, Faults: append([]Fault{loss}, more...),
+		CureAt: 130 * time.Second, Faults: append([]fault.Fault{loss}, more...),
 	}
 }
 
 // expectLoss checks that every node lists the first fault of the case once, open or repaired, and so many others.
-func expectLoss(p *player, repaired bool, others int) {
+func expectLoss(p *recorder, repaired bool, others int) {
 	f := p.c.timeline()[0]
 
-	for _, n := range p.nodes {
+	for _, n := range p.Nodes {
 		faults := readRecord(p, n)
 		expectMessages(p, n, faults)
 		if len(faults) != 1+others {
-			p.t.Errorf("after %v %s lists %d faults, want %d", p.now(), n.Name, len(faults), 1+others)
+			p.t.Errorf("after %v %s lists %d faults, want %d", p.Now(), n.Name, len(faults), 1+others)
 			continue
 		}
 		expectTruth(p, n, faults[1:])
 
-		r, end, late := faults[0], min(f.Until, p.now()), slack(&f)
+		r, end, late := faults[0], min(f.Until, p.Now()), slack(&f)
 		if !repaired {
 			late += 15 * time.Second // The newest packets are not counted yet.
 		}
 		if r.Ended.IsZero() == repaired || (r.from-f.From).Abs() > slack(&f) || (r.to-end).Abs() > late {
-			p.t.Errorf("after %v %s has the loss from %v to %v, ended at %v", p.now(), n.Name, r.from, r.to, r.Ended)
+			p.t.Errorf("after %v %s has the loss from %v to %v, ended at %v", p.Now(), n.Name, r.from, r.to, r.Ended)
 		}
 		expectFigures(p, n, r, f.Fault)
 	}
 }
 
 // restartAgents restarts one agent after the other.
-func restartAgents(p *player, until func(time.Duration)) {
-	for _, n := range p.nodes {
-		p.stopAgent(n)
-		until(p.now() + 2*time.Second)
-		p.startAgent(n)
-		until(p.now() + 5*time.Second)
+func restartAgents(p *recorder, until func(time.Duration)) {
+	for _, n := range p.Nodes {
+		n.StopAgent()
+		until(p.Now() + 2*time.Second)
+		n.StartAgent()
+		until(p.Now() + 5*time.Second)
 	}
 }
 
 // TestRecordOfToleratedLoss: a fault stays in the record until it is repaired, although its alert has ended, and the agents have
 // restarted. In the long case it also outlasts the hour of packets that they keep.
 func TestRecordOfToleratedLoss(t *testing.T) {
+	tier.Nightly(t)
+
 	for name, repair := range map[string]time.Duration{"minutes": 6 * time.Minute, "hour": 70 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			if tier.Long(t); repair > time.Hour {
@@ -282,7 +286,7 @@ func TestRecordOfToleratedLoss(t *testing.T) {
 			}
 			t.Parallel()
 
-			direct(t, lastingLoss(repair), func(p *player, until func(time.Duration)) {
+			direct(t, lastingLoss(repair), func(p *recorder, until func(time.Duration)) {
 				until(repair - 90*time.Second)
 				if sent := p.sent(); len(sent) == 0 || len(open(sent)) > 0 {
 					p.t.Fatalf("the alert has not ended: %+v", sent)
@@ -297,7 +301,7 @@ func TestRecordOfToleratedLoss(t *testing.T) {
 				expectLoss(p, true, 0)
 
 				timers := func(e incident.Event) bool { return e.Kind == incident.EventTimers }
-				if timeline := readRecord(p, p.node(1))[0].Timeline; !slices.ContainsFunc(timeline, timers) {
+				if timeline := readRecord(p, p.Node(1))[0].Timeline; !slices.ContainsFunc(timeline, timers) {
 					p.t.Errorf("the timeline lacks the change of corosync.conf: %v", timeline)
 				}
 			})
@@ -311,18 +315,18 @@ func TestRecordOfLossAroundOtherEvents(t *testing.T) {
 
 	const s, repair = time.Second, 8 * time.Minute
 	b1 := []uint32{3}
-	cut := Fault{What: Silent, Nodes: b1, Link: AllLinks, From: 270 * s, Until: 290 * s}
-	strays := Fault{What: Loses, Nodes: b1, Link: AllLinks, Until: time.Hour, Loss: 0.0005}
+	cut := fault.Fault{What: fault.Silent, Nodes: b1, Link: fault.AllLinks, From: 270 * s, Until: 290 * s}
+	strays := fault.Fault{What: fault.Loses, Nodes: b1, Link: fault.AllLinks, Until: time.Hour, Loss: 0.0005}
 
 	for name, test := range map[string]struct {
-		more                []Fault
+		more                []fault.Fault
 		cured, acknowledged bool
 		others              int
 	}{
-		"cut while costly":    {more: []Fault{cut}, others: 1},
-		"cut while tolerated": {more: []Fault{cut}, cured: true, others: 1},
+		"cut while costly":    {more: []fault.Fault{cut}, others: 1},
+		"cut while tolerated": {more: []fault.Fault{cut}, cured: true, others: 1},
 		"acknowledged":        {acknowledged: true},
-		"on a lossy line":     {more: []Fault{strays}, cured: true},
+		"on a lossy line":     {more: []fault.Fault{strays}, cured: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -332,9 +336,9 @@ func TestRecordOfLossAroundOtherEvents(t *testing.T) {
 				c.CureAt = 0
 			}
 
-			direct(t, c, func(p *player, until func(time.Duration)) {
+			direct(t, c, func(p *recorder, until func(time.Duration)) {
 				if until(2 * time.Minute); test.acknowledged {
-					if err := p.node(1).Agent.Acknowledge("3", "known"); err != nil {
+					if err := p.Node(1).Agent().Acknowledge("3", "known"); err != nil {
 						p.t.Fatal(err)
 					}
 					restartAgents(p, until)
@@ -345,7 +349,7 @@ func TestRecordOfLossAroundOtherEvents(t *testing.T) {
 
 				until(repair + 4*time.Minute)
 				expectLoss(p, true, test.others)
-				for _, n := range p.nodes {
+				for _, n := range p.Nodes {
 					for _, r := range readRecord(p, n)[1:] {
 						expectFigures(p, n, r, cut)
 					}

@@ -3,16 +3,18 @@ package scorecard
 import (
 	"math/rand/v2"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // referenceAlarms plays the rule that the agents are compared with, and returns when it fires. The rule pings the faulty
 // line once a second. It fires when the mean round trip of a minute has been 20 ms above the usual for a minute, and again
 // only after it has been below. The usual is the mean of the first minute. It ignores lost pings.
-func referenceAlarms(c Case, n network, until time.Duration) (alarms []time.Duration) {
+func referenceAlarms(c Case, n *fault.Network, until time.Duration) (alarms []time.Duration) {
 	const window, above = 60, 20 * time.Millisecond
 
 	f, rng := c.Faults[0], rand.New(rand.NewPCG(c.Seed, 0x70696e67))
-	out, back := n.path(1, f.Nodes[0], max(f.Link, 0)), n.path(f.Nodes[0], 1, max(f.Link, 0))
+	far, link := f.Nodes[0], max(f.Link, 0)
 
 	var (
 		trips   [window]time.Duration // zero: lost
@@ -21,8 +23,8 @@ func referenceAlarms(c Case, n network, until time.Duration) (alarms []time.Dura
 	)
 	for k := 0; time.Duration(k)*time.Second < until; k++ {
 		now := time.Duration(k) * time.Second
-		there, arrives := forCorosync(out.at(now), rng.Float64())
-		home, returns := forCorosync(back.at(now+there), rng.Float64())
+		there, arrives := n.Deliver(1, far, link, now, rng)
+		home, returns := n.Deliver(far, 1, link, now+there, rng)
 		if trips[k%window] = 0; arrives && returns {
 			trips[k%window] = there + home
 		}

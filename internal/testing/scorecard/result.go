@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/testing/agree"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // Result is what the table needs of one case. Times are seconds, and zero means never.
@@ -53,6 +55,10 @@ type Result struct {
 	Unchecked  int      `json:"unchecked,omitempty"`
 	False      []string `json:"false,omitempty"`
 
+	// Agreement is what the oracle of agreement has counted, and Starved says that the agents were.
+	Agreement agree.Counts `json:"agreement,omitempty"`
+	Starved   bool         `json:"starved,omitempty"`
+
 	Worsening *Worsening `json:"worsening,omitempty"`
 	Outage    *Outage    `json:"outage,omitempty"`
 
@@ -83,7 +89,7 @@ const (
 // Judge compares what users got with the truth.
 func Judge(r *Record) (Result, error) {
 	c, nodes := r.Case, float64(len(r.Case.Cluster.Nodes()))
-	mean := func(sum time.Duration) float64 { return seconds(scaled(sum, 1/nodes)) }
+	mean := func(sum time.Duration) float64 { return seconds(fault.Scaled(sum, 1/nodes)) }
 	quorum := r.quorum.judge(r.Messages)
 
 	res := Result{
@@ -95,6 +101,8 @@ func Judge(r *Record) (Result, error) {
 
 		Watched: mean(r.Watched), Safe: mean(r.Safe), Unwatched: mean(r.Unwatched), Changes: math.Round(100*float64(r.Changes)/nodes) / 100,
 		Statements: quorum.checked, Unchecked: quorum.unchecked, False: quorum.wrong,
+
+		Agreement: r.Agreement.Counts, Starved: c.Starved,
 	}
 
 	res.readMessages(r)
@@ -145,22 +153,22 @@ func (r *Result) readMessages(record *Record) {
 		return
 	}
 
-	first, fault := record.Messages[0], c.timeline()[0]
+	first, f := record.Messages[0], c.timeline()[0]
 	r.Told = seconds(first.At)
 
 	if c.Kind.isSlow() {
-		r.RightPlace = fault.isAt(first.Key, c)
-		r.RightKind = slices.Contains(fault.kinds(), first.Kind)
-		r.Figure = judgeFigure(fault, record.Messages)
+		r.RightPlace = isAt(f.Fault, first.Key, c)
+		r.RightKind = slices.Contains(kindsOf(f.Fault), first.Kind)
+		r.Figure = judgeFigure(f, record.Messages)
 	}
 }
 
 // isAt reports whether the key of an incident names the place of a fault.
-func (f Fault) isAt(key string, c Case) bool {
+func isAt(f fault.Fault, key string, c Case) bool {
 	all := allNodes(c.Cluster)
 	others := slices.DeleteFunc(slices.Clone(all), func(id uint32) bool { return slices.Contains(f.Nodes, id) })
 
-	if !f.What.onPaths() {
+	if !f.What.OnPaths() {
 		node, err := strconv.ParseUint(strings.TrimSuffix(key, "/host"), 10, 32)
 		if len(f.Nodes) > 1 { // Any key will do that does not blame one of them.
 			return err != nil
@@ -174,20 +182,20 @@ func (f Fault) isAt(key string, c Case) bool {
 	return key == incident.Place{Side: f.Nodes, Link: f.Link}.Key() || key == incident.Place{Side: others, Link: f.Link}.Key()
 }
 
-// kinds returns the kinds of incident that are true of a slow fault.
-func (f Fault) kinds() []string {
+// kindsOf returns the kinds of incident that are true of a slow fault.
+func kindsOf(f fault.Fault) []string {
 	switch {
-	case f.What.stalls():
+	case f.What.Stalls():
 		return []string{"stall"}
 	case f.Member != "":
 		return []string{"flows", "loss"}
-	case f.What == Loses:
+	case f.What == fault.Loses:
 		return []string{"loss"}
-	case f.What == Queues && f.Loss > 0, f.What == Holds:
+	case f.What == fault.Queues && f.Loss > 0, f.What == fault.Holds:
 		return []string{"delay", "wait", "loss", "gap"}
-	case f.What == Queues:
+	case f.What == fault.Queues:
 		return []string{"delay", "wait"}
-	case f.Link != AllLinks:
+	case f.Link != fault.AllLinks:
 		return []string{"cut", "flap", "gap", "loss"}
 	}
 	return []string{"gap", "loss"}
@@ -206,7 +214,7 @@ func (r *Result) readResults(record *Record) {
 	}
 
 	r.OwesResult = record.SplitFor >= resultAfter
-	r.HasResult = toldBy(false) && (cut.What == PowerOff || toldBy(true))
+	r.HasResult = toldBy(false) && (cut.What == fault.PowerOff || toldBy(true))
 }
 
 func (r *Result) findTruth(record *Record) error {
@@ -224,7 +232,7 @@ func (r *Result) findTruth(record *Record) error {
 		r.Truth = CostsNothing
 	}
 
-	modelled := (c.Kind.isSlow() || c.Kind == Harmless) && c.Faults[0].What.onPaths()
+	modelled := (c.Kind.isSlow() || c.Kind == Harmless) && c.Faults[0].What.OnPaths()
 	if !modelled || record.TokenLosses > 0 && record.Cure == nil {
 		return nil
 	}

@@ -101,3 +101,28 @@ func chanceOfRise(before, after []sample) float64 {
 	}
 	return float64(reached) / runs
 }
+
+// chanceOfHigherRate is chanceOfRise for two runs with different cases: it deals all cases out anew, at random.
+func chanceOfHigherRate(before, after []sample) float64 {
+	const runs = 20_000
+	rng := rand.New(rand.NewPCG(3, 3))
+
+	absent := func(s sample) bool { return s.of == 0 }
+	before = slices.DeleteFunc(slices.Clone(before), absent)
+	all := slices.DeleteFunc(slices.Concat(before, after), absent)
+
+	rise := func() float64 { return ratio(all[len(before):]) - ratio(all[:len(before)]) }
+	seen := rise()
+	if !(seen > 0) {
+		return 1
+	}
+
+	reached := 0
+	for range runs {
+		rng.Shuffle(len(all), func(a, b int) { all[a], all[b] = all[b], all[a] })
+		if rise() >= seen*(1-1e-9) {
+			reached++
+		}
+	}
+	return float64(reached) / runs
+}

@@ -18,8 +18,10 @@ func Load(file string) ([]Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parse(file, data)
+}
 
-	var results []Result
+func parse(file string, data []byte) (results []Result, err error) {
 	for line := range bytes.Lines(data) {
 		var r Result
 		if err := json.Unmarshal(line, &r); err != nil {
@@ -44,4 +46,13 @@ func Append(file string, r Result) error {
 
 	_, err = f.Write(append(line, '\n'))
 	return errors.Join(err, f.Close())
+}
+
+// Save replaces a file with some results.
+func Save(file string, results []Result) error {
+	err := os.WriteFile(file, nil, 0o644)
+	for _, r := range results {
+		err = errors.Join(err, Append(file, r))
+	}
+	return err
 }

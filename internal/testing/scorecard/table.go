@@ -10,33 +10,36 @@ import (
 	"text/tabwriter"
 )
 
-// byChance is the chance below which a row counts as worse. Twenty rows together fail one run in twenty at most.
+// byChance is the chance below which a row counts as worse.
 const byChance = 0.0025
 
-// Report prints the table of some results beside that of stored ones, and returns why the scorecard fails. Only the
-// cases that both have are compared. stored may be empty.
-func Report(w io.Writer, results, stored []Result) (failures []string) {
-	before, after := pairs(stored, results)
+// Report prints the table of some results beside that of stored ones, and returns the rows that are worse beyond chance.
+// If the stored ones have all their cases, each is compared with itself. Otherwise the rates of the same kinds are.
+// stored may be empty.
+func Report(w io.Writer, results, stored []Result) (worseRows []string) {
+	before, chance := pairs(stored, results), chanceOfRise
+	paired := len(before) == len(results)
+	if !paired {
+		before, chance = ofSameKinds(stored, results), chanceOfHigherRate
+	}
 
 	fmt.Fprintln(w, size(results))
-	if len(stored) > 0 {
-		fmt.Fprintf(w, "Only those are compared that are also among the %d stored ones: %d.\n", count(stored), count(after))
+	columns, titles := [][]Result{before, results}, "\tstored\tthis build"
+
+	switch {
+	case len(before) == 0:
+		columns, titles = columns[1:], "\tthis build"
+	case paired:
+		fmt.Fprintln(w, "Each is compared with its stored result.")
+	default:
+		fmt.Fprintf(w, "Some are new, so their rates are compared with those of %d stored cases.\n", count(before))
 	}
 	fmt.Fprintln(w, "Each figure has its interval of 95 % and its number of cases.")
-
-	columns, titles := [][]Result{results}, "\tthis build"
-	switch {
-	case len(after) == 0:
-	case count(after) == count(results):
-		columns, titles = [][]Result{before, results}, "\tstored\tthis build"
-	default:
-		columns, titles = [][]Result{before, after, results}, "\tstored\tthis build, same cases\tthis build, all cases"
-	}
 
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	fmt.Fprintf(table, "\n%s\t\n", titles)
 
-	for _, s := range sectionsFor(results) {
+	for _, s := range slices.Concat(sectionsFor(results), agreementSections) {
 		fmt.Fprintf(table, "%s%s\t\n", s.title, strings.Repeat("\t", len(columns)))
 
 		for _, r := range s.rows {
@@ -45,25 +48,30 @@ func Report(w io.Writer, results, stored []Result) (failures []string) {
 				fmt.Fprintf(table, "\t%s", r.format(column))
 			}
 
-			change := r.compare(before, after)
+			change := r.compare(before, results, chance)
 			fmt.Fprintf(table, "\t%s\n", change)
 			if change == worse {
-				failures = append(failures, fmt.Sprintf("worse beyond chance: %s: %s%s", s.title, r.name, r.worseCases(before, after)))
+				worseRows = append(worseRows, fmt.Sprintf("worse beyond chance: %s: %s%s", s.title, r.name, r.worseCases(before, results, paired)))
 			}
 		}
 	}
 	writeKinds(table, columns)
 	table.Flush()
 
+	if count(stored) > 0 && len(before) == 0 {
+		worseRows = append(worseRows, "nothing was compared: no stored case is of these kinds")
+	}
+	return worseRows
+}
+
+// FalseStatements returns what the agents have said with certainty about quorum or fences, and was not true.
+func FalseStatements(results []Result) (all []string) {
 	for _, r := range results {
 		for _, statement := range r.False {
-			failures = append(failures, fmt.Sprintf("false statement in case %s: %s", r.name(), statement))
+			all = append(all, fmt.Sprintf("false statement in case %s: %s", r.name(), statement))
 		}
 	}
-	if count(stored) > 0 && count(after) == 0 {
-		failures = append(failures, "nothing was compared: none of these cases is among the stored ones")
-	}
-	return failures
+	return all
 }
 
 // sectionsFor returns the rows for the set that some results belong to.
@@ -102,8 +110,8 @@ func size(results []Result) string {
 	return fmt.Sprintf("%d cases, %.1f simulated hours.", count(results), hours)
 }
 
-// pairs returns the results of the cases that both lists have, in the same order.
-func pairs(stored, results []Result) (before, after []Result) {
+// pairs returns the stored results of the cases of some results, in their order.
+func pairs(stored, results []Result) (before []Result) {
 	byCase := map[string]Result{}
 	for _, r := range stored {
 		byCase[r.Case] = r
@@ -111,10 +119,17 @@ func pairs(stored, results []Result) (before, after []Result) {
 
 	for _, r := range results {
 		if old, ok := byCase[r.Case]; ok {
-			before, after = append(before, old), append(after, r)
+			before = append(before, old)
 		}
 	}
-	return before, after
+	return before
+}
+
+// ofSameKinds returns the stored results of the kinds that some results have.
+func ofSameKinds(stored, results []Result) []Result {
+	return slices.DeleteFunc(slices.Clone(stored), func(old Result) bool {
+		return !slices.ContainsFunc(results, func(r Result) bool { return r.Kind == old.Kind })
+	})
 }
 
 func (r row) samples(results []Result) []sample {
@@ -128,7 +143,7 @@ func (r row) samples(results []Result) []sample {
 const worse, better = "WORSE", "better"
 
 // compare returns worse or better if the row has changed beyond chance.
-func (r row) compare(before, after []Result) string {
+func (r row) compare(before, after []Result, chance func(from, to []sample) float64) string {
 	if r.better == 0 {
 		return ""
 	}
@@ -139,22 +154,26 @@ func (r row) compare(before, after []Result) string {
 	}
 
 	switch {
-	case chanceOfRise(from, to) < byChance:
+	case chance(from, to) < byChance:
 		return worse
-	case chanceOfRise(to, from) < byChance:
+	case chance(to, from) < byChance:
 		return better
 	}
 	return ""
 }
 
-// worseCases names some cases in which the row has become worse.
-func (r row) worseCases(before, after []Result) string {
+// worseCases names some cases in which the row is worse than in their stored results, or else than the stored rate.
+func (r row) worseCases(before, after []Result, paired bool) string {
 	const enough = 12
 
 	var names []string
 	for k := range after {
-		old, now := r.of(before[k]), r.of(after[k])
-		if float64(r.better)*(now.value/now.of-old.value/old.of) < 0 && len(names) < enough {
+		old := r.samples(before)
+		if paired {
+			old = old[k : k+1]
+		}
+
+		if now := r.of(after[k]); float64(r.better)*(now.value/now.of-ratio(old)) < 0 && len(names) < enough {
 			names = append(names, after[k].name())
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -48,6 +47,22 @@ func cuts(late int) (all []Result) {
 	return all
 }
 
+func renamed(all []Result) []Result {
+	for k := range all {
+		all[k].Case = "new" + all[k].Case
+	}
+	return all
+}
+
+// TestChanceOfHigherRate compares with Fisher's exact test: 3 of 3 after 0 of 3 come once in 20 deals.
+func TestChanceOfHigherRate(t *testing.T) {
+	before, after := []sample{{0, 1}, {0, 1}, {}, {0, 1}}, slices.Repeat([]sample{{1, 1}}, 3)
+
+	if got := chanceOfHigherRate(before, after); math.Abs(got-0.05) > 0.01 || chanceOfHigherRate(after, before) != 1 {
+		t.Errorf("the chance is %v", got)
+	}
+}
+
 func TestReport(t *testing.T) {
 	lie := cuts(0)
 	lie[7].False = []string{"b1 has quorum"}
@@ -62,9 +77,11 @@ func TestReport(t *testing.T) {
 		"better":          {cuts(0), cuts(12), ""},
 		"worse":           {cuts(12), cuts(2), "paged before the split, as in the cases 2 3 4"},
 		"false statement": {lie, lie, "false statement in case 7"},
-		"no common case":  {cuts(0)[:5], cuts(0)[5:], "nothing was compared"},
+		"new cases":       {renamed(cuts(4)), cuts(2), ""},
+		"worse new cases": {renamed(cuts(14)), cuts(2), "paged before the split, as in the cases new0 new1"},
+		"another kind":    {cuts(0), []Result{{Kind: Gaps}}, "nothing was compared"},
 	} {
-		failures := Report(io.Discard, x.results, x.stored)
+		failures := append(Report(io.Discard, x.results, x.stored), FalseStatements(x.results)...)
 		if got := strings.Join(failures, "\n"); len(failures) > 1 || (got == "") != (x.failure == "") || !strings.Contains(got, x.failure) {
 			t.Errorf("%s: %q, want %q", name, got, x.failure)
 		}
@@ -94,14 +111,16 @@ func TestAppendAndLoad(t *testing.T) {
 
 // TestStored fails if a change of the generator has left the stored results without their cases.
 func TestStored(t *testing.T) {
-	stored, err := Load("testdata/stored.jsonl")
-	if err != nil || count(stored) == 0 {
-		t.Fatalf("%d results, %v", len(stored), err)
-	}
+	for _, set := range Sets() {
+		stored, err := set.Stored()
+		if err != nil {
+			t.Fatal(err)
+		}
 
-	for _, r := range stored {
-		if seed, err := strconv.ParseUint(r.name(), 10, 64); err == nil && Generate(seed).String() != r.Case {
-			t.Fatalf("stored:    %s\ngenerated: %v\nPlay the cases anew, and store their results.", r.Case, Generate(seed))
+		for _, c := range set.Cases(1, set.Size, nil) {
+			if !slices.ContainsFunc(stored, func(r Result) bool { return r.Case == c.String() }) {
+				t.Fatalf("%s lacks this case:\n%v\nPlay the cases anew with 'make scorecard STORE=1'.", set.File(), c)
+			}
 		}
 	}
 }

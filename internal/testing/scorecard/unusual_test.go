@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -23,7 +24,7 @@ func jitterCase(cluster scenario.Cluster, across []uint32, lasts time.Duration, 
 	script := func(l *simnet.Link, from, to uint32, _ int, now time.Duration) {
 		if from == 3 && slices.Contains(across, to) || to == 3 && slices.Contains(across, from) {
 			draw := rand.New(rand.NewPCG(uint64(now/step), uint64(from))).Float64()
-			l.Delay += scaled(mean(now), min(math.Pow(1-draw, -0.5)-1, longest))
+			l.Delay += fault.Scaled(mean(now), min(math.Pow(1-draw, -0.5)-1, longest))
 		}
 	}
 
@@ -31,13 +32,13 @@ func jitterCase(cluster scenario.Cluster, across []uint32, lasts time.Duration, 
 }
 
 // neverCalm plays a case up to a time, and fails if an agent shows Safe or Recovering.
-func neverCalm(p *player, until func(time.Duration), end time.Duration) {
-	for p.now() < end {
-		until(p.now() + tick)
+func neverCalm(p *recorder, until func(time.Duration), end time.Duration) {
+	for p.Now() < end {
+		until(p.Now() + tick)
 
-		for _, n := range p.nodes {
-			if s := n.Agent.Report().Standing; s.State == checker.Safe || s.State == checker.Recovering {
-				p.t.Errorf("after %v %s is %v: %v", p.now(), n.Name, s.State, s.Headline)
+		for _, n := range p.Nodes {
+			if s := n.Agent().Report().Standing; s.State == checker.Safe || s.State == checker.Recovering {
+				p.t.Errorf("after %v %s is %v: %v", p.Now(), n.Name, s.State, s.Headline)
 				return
 			}
 		}
@@ -45,9 +46,9 @@ func neverCalm(p *player, until func(time.Duration), end time.Duration) {
 }
 
 // firstMessage plays a case until somebody is told, and at most up to a time.
-func firstMessage(p *player, until func(time.Duration), latest time.Duration) Message {
+func firstMessage(p *recorder, until func(time.Duration), latest time.Duration) Message {
 	for len(p.sent()) == 0 {
-		if until(p.now() + time.Second); p.now() > latest {
+		if until(p.Now() + time.Second); p.Now() > latest {
 			p.t.Fatalf("nobody was told within %v", latest)
 		}
 	}
@@ -57,11 +58,13 @@ func firstMessage(p *player, until func(time.Duration), latest time.Duration) Me
 
 // TestLinesThatGetWorse plays courses that were measured beside real Corosync. Each is told early, and never reads as ended.
 func TestLinesThatGetWorse(t *testing.T) {
+	tier.Nightly(t)
+
 	const s, ms = time.Second, time.Millisecond
 
 	jitter := func(begin time.Duration, speed float64, lasts time.Duration) Case {
 		return jitterCase(threeNodes(1), []uint32{1, 2}, lasts, func(at time.Duration) time.Duration {
-			return scaled(13*ms, math.Pow(speed*max(at-begin, 0).Seconds()/160, 1.3))
+			return fault.Scaled(13*ms, math.Pow(speed*max(at-begin, 0).Seconds()/160, 1.3))
 		})
 	}
 	loss := Case{Name: "loss", Seed: 1, Kind: UnevenLoss, Cluster: threeNodes(1), Distance: 4 * ms, ScriptEnds: 480 * s}
@@ -75,7 +78,7 @@ func TestLinesThatGetWorse(t *testing.T) {
 	gaps := Case{Name: "gaps", Seed: 1, Kind: Gaps, Cluster: threeNodes(1), Distance: 4 * ms, ScriptEnds: 400 * s}
 	for k, length := range []time.Duration{500 * ms, 900 * ms, 2600 * ms, 2700 * ms, 2800 * ms, 5 * s} {
 		from := time.Duration(k+1) * 30 * s
-		gaps.Faults = append(gaps.Faults, Fault{What: Silent, Nodes: []uint32{3}, Link: AllLinks, From: from, Until: from + length})
+		gaps.Faults = append(gaps.Faults, fault.Fault{What: fault.Silent, Nodes: []uint32{3}, Link: fault.AllLinks, From: from, Until: from + length})
 	}
 
 	for name, c := range map[string]struct {
@@ -89,12 +92,9 @@ func TestLinesThatGetWorse(t *testing.T) {
 		"loss grows":          {loss, 150 * s, `loses`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if tier.Long(t); c.ScriptEnds > 10*time.Minute {
-				tier.Nightly(t)
-			}
 			t.Parallel()
 
-			direct(t, c.Case, func(p *player, until func(time.Duration)) {
+			direct(t, c.Case, func(p *recorder, until func(time.Duration)) {
 				if m := firstMessage(p, until, c.toldBy); m.Key != "3" || !regexp.MustCompile(c.says).MatchString(m.Subject) {
 					p.t.Errorf("the first message is %q about %s", m.Subject, m.Key)
 				}
@@ -113,13 +113,13 @@ func TestLinesThatGetWorse(t *testing.T) {
 // TestYoungLossIsNotRecovering: the first estimates of a loss that grows come and go. No node takes that for its end.
 func TestYoungLossIsNotRecovering(t *testing.T) {
 	c := Case{Name: "young loss", Seed: 8, Kind: UnevenLoss, Cluster: scenario.Cluster{Sites: []int{1, 1, 1}, Links: 1}, Distance: 700 * time.Microsecond}
-	c.Faults = []Fault{{What: Loses, Nodes: []uint32{3}, Link: AllLinks, From: 17 * time.Second, Until: 257 * time.Second, Loss: 0.0466, Shape: Grows}}
+	c.Faults = []fault.Fault{{What: fault.Loses, Nodes: []uint32{3}, Link: fault.AllLinks, From: 17 * time.Second, Until: 257 * time.Second, Loss: 0.0466, Shape: fault.Grows}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
-		for until(10 * time.Second); p.now() < 100*time.Second; until(p.now() + tick) {
-			for _, n := range p.nodes {
-				if s := n.Agent.Report().Standing; s.State == checker.Recovering {
-					p.t.Fatalf("after %v %s is recovering: %v", p.now(), n.Name, s.Headline)
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
+		for until(10 * time.Second); p.Now() < 100*time.Second; until(p.Now() + tick) {
+			for _, n := range p.Nodes {
+				if s := n.Agent().Report().Standing; s.State == checker.Recovering {
+					p.t.Fatalf("after %v %s is recovering: %v", p.Now(), n.Name, s.Headline)
 				}
 			}
 		}
@@ -132,7 +132,7 @@ func TestUnusualLine(t *testing.T) { playUnusualLine(t, false) }
 
 // TestUnusualLineBecomesSteady: that line then leaves the cluster Safe and yellow, and sends only its end.
 func TestUnusualLineBecomesSteady(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	playUnusualLine(t, true)
 }
 
@@ -146,14 +146,14 @@ func playUnusualLine(t *testing.T, toItsEnd bool) {
 		return 10 * time.Millisecond
 	})
 	c.Busy = true
-	c.Faults = []Fault{{What: AgentOff, Nodes: []uint32{1, 2, 3}, From: restart, Until: restart + 3*time.Second}}
+	c.Faults = []fault.Fault{{What: fault.AgentOff, Nodes: []uint32{1, 2, 3}, From: restart, Until: restart + 3*time.Second}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		expectIncident := func(state checker.Safety, says string) {
-			for _, n := range p.nodes {
-				r := n.Agent.Report()
+			for _, n := range p.Nodes {
+				r := n.Agent().Report()
 				if len(r.Incidents) != 1 || r.Incidents[0].Key != "3" || r.Standing.State != state || r.Severity != checker.Warning || !strings.Contains(statusOf(t, r), says) {
-					p.t.Errorf("after %v %s has %d incidents, and says %s", p.now(), n.Name, len(r.Incidents), statusOf(t, r))
+					p.t.Errorf("after %v %s has %d incidents, and says %s", p.Now(), n.Name, len(r.Incidents), statusOf(t, r))
 				}
 			}
 		}
@@ -184,16 +184,16 @@ func TestBusyHostIsNoUnusualLine(t *testing.T) {
 
 	const begin, end = 70 * time.Second, 5 * time.Minute
 
-	c := Case{Name: "busy host", Seed: 1, Kind: Overloaded, Cluster: threeNodes(1), Distance: 4 * time.Millisecond, Faults: []Fault{
-		{What: HostStalls, Nodes: []uint32{3}, From: begin, Until: end, Every: 1200 * time.Millisecond, For: 300 * time.Millisecond},
+	c := Case{Name: "busy host", Seed: 1, Kind: Overloaded, Cluster: threeNodes(1), Distance: 4 * time.Millisecond, Faults: []fault.Fault{
+		{What: fault.HostStalls, Nodes: []uint32{3}, From: begin, Until: end, Every: 1200 * time.Millisecond, For: 300 * time.Millisecond},
 	}}
 
-	direct(t, c, func(p *player, until func(time.Duration)) {
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		until(end)
 
-		for _, n := range p.nodes {
-			if slices.ContainsFunc(n.Agent.Report().Paths, func(x checker.Path) bool { return x.Rise.Raised }) {
-				p.t.Errorf("%s has a raised path: %s", n.Name, statusOf(t, n.Agent.Report()))
+		for _, n := range p.Nodes {
+			if slices.ContainsFunc(n.Agent().Report().Paths, func(x checker.Path) bool { return x.Rise.Raised }) {
+				p.t.Errorf("%s has a raised path: %s", n.Name, statusOf(t, n.Agent().Report()))
 			}
 		}
 	})

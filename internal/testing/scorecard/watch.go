@@ -16,13 +16,15 @@ type Scene struct {
 
 // Watch plays a case as Play does, and calls look ten times in each simulated second.
 func Watch(t *testing.T, c Case, look func(Scene)) *Record {
-	return play(t, c, func(p *player) {
-		scene := Scene{At: p.now(), Messages: p.sent()}
-		for _, n := range p.nodes {
-			if n.Agent != nil {
-				scene.Agents = append(scene.Agents, n.Agent)
+	return record(t, c, func(p *recorder) {
+		p.playAll(func() {
+			scene := Scene{At: p.Now(), Messages: p.sent()}
+			for _, n := range p.Nodes {
+				if a := n.Agent(); a != nil {
+					scene.Agents = append(scene.Agents, a)
+				}
 			}
-		}
-		look(scene)
-	}, func() {})
+			look(scene)
+		})
+	})
 }

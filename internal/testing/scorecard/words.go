@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // This file has all that the scorecard reads of a message's words: the size of a fault, and whether it may end in a
@@ -25,13 +27,13 @@ func (m Message) callsFencePossible() bool {
 }
 
 // figureIn returns the size that a subject gives a fault: a share of the packets, or seconds.
-func figureIn(subject string, what What) (size float64, found bool) {
+func figureIn(subject string, what fault.What) (size float64, found bool) {
 	number := func(text string) float64 {
 		n, _ := strconv.ParseFloat(text, 64)
 		return n
 	}
 
-	if what == Loses {
+	if what == fault.Loses {
 		if m := shareText.FindStringSubmatch(subject); m != nil {
 			return number(m[1]) / 100, true
 		}
@@ -52,7 +54,7 @@ func figureIn(subject string, what What) (size float64, found bool) {
 
 // SameFigure reports whether two texts give a fault a size, and the same within a factor of 1.5.
 func SameFigure(a, b string) bool {
-	for _, what := range []What{Loses, Silent} {
+	for _, what := range []fault.What{fault.Loses, fault.Silent} {
 		x, inA := figureIn(a, what)
 		if y, inB := figureIn(b, what); inA && inB {
 			return max(x, y) <= 1.5*min(x, y)
@@ -62,11 +64,11 @@ func SameFigure(a, b string) bool {
 }
 
 // trueSize returns the least and the most that a message at a time may call the size of a fault. They differ if it is uneven.
-func (f timed) trueSize(m Message) (least, most float64) {
-	if f.What != Loses && f.What != Queues {
-		for _, e := range f.episodes {
-			if e.from < m.At {
-				most = max(most, (min(e.until, m.At) - e.from).Seconds())
+func trueSize(f fault.Timed, m Message) (least, most float64) {
+	if f.What != fault.Loses && f.What != fault.Queues {
+		for _, e := range f.Episodes {
+			if e.From < m.At {
+				most = max(most, (min(e.Until, m.At) - e.From).Seconds())
 			}
 		}
 		return most, most
@@ -74,17 +76,17 @@ func (f timed) trueSize(m Message) (least, most float64) {
 
 	sum, count := 0.0, 0.0
 	for at := f.From; at < min(m.At, f.Until); at += tick {
-		if k := firstNotOver(f.episodes, at); k < len(f.episodes) && f.episodes[k].from <= at {
-			sum, most = sum+f.size(at), max(most, f.size(at))
+		if f.ActsIn(at, at) {
+			sum, most = sum+f.Size(at), max(most, f.Size(at))
 		}
 		count++
 	}
 
 	unit := f.Loss
-	if f.What == Queues {
+	if f.What == fault.Queues {
 		unit = f.Wait.Seconds()
 	}
-	if f.What == Queues && !f.OneWay && !f.AtPort && strings.Contains(m.Subject, "round trip") {
+	if f.What == fault.Queues && !f.OneWay && !f.AtPort && strings.Contains(m.Subject, "round trip") {
 		unit *= 2
 	}
 	return unit * sum / max(count, 1), unit * most
@@ -100,7 +102,7 @@ const (
 	NoFigure    Figure = "none" // No message had one, or no pattern matched it.
 )
 
-func judgeFigure(f timed, messages []Message) Figure {
+func judgeFigure(f fault.Timed, messages []Message) Figure {
 	const factor = 1.5
 
 	for _, m := range messages {
@@ -109,7 +111,7 @@ func judgeFigure(f timed, messages []Message) Figure {
 			continue
 		}
 
-		if least, most := f.trueSize(m); said < least/factor || said > most*factor {
+		if least, most := trueSize(f, m); said < least/factor || said > most*factor {
 			return FalseFigure
 		}
 		return TrueFigure

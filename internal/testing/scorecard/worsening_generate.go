@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 )
 
@@ -106,18 +107,18 @@ func (g *generator) twoSites() scenario.Cluster {
 }
 
 // addOnLine adds a fault on link 0 between the two sites.
-func (g *generator) addOnLine(what What, lasts time.Duration) *Fault {
+func (g *generator) addOnLine(what fault.What, lasts time.Duration) *fault.Fault {
 	second := allNodes(g.Cluster)[g.Cluster.Sites[0]:]
-	g.Faults = append(g.Faults, Fault{What: what, Nodes: second, From: g.begin, Until: g.begin + lasts})
+	g.Faults = append(g.Faults, fault.Fault{What: what, Nodes: second, From: g.begin, Until: g.begin + lasts})
 	return &g.Faults[len(g.Faults)-1]
 }
 
 // addJitter adds jitter whose Wait is the first share of the token if it has a Pareto tail, and else the second.
-func (g *generator) addJitter(lasts time.Duration, pareto, normal float64) *Fault {
-	f := g.addOnLine(Jitters, lasts)
-	f.Step, f.Spread, f.Wait = g.millis(100, 200), Pareto, scaled(g.Token, pareto).Round(time.Millisecond)
+func (g *generator) addJitter(lasts time.Duration, pareto, normal float64) *fault.Fault {
+	f := g.addOnLine(fault.Jitters, lasts)
+	f.Step, f.Spread, f.Wait = g.millis(100, 200), fault.Pareto, fault.Scaled(g.Token, pareto).Round(time.Millisecond)
 	if g.oneIn(2) {
-		f.Spread, f.Wait = Normal, scaled(g.Token, normal).Round(time.Millisecond)
+		f.Spread, f.Wait = fault.Normal, fault.Scaled(g.Token, normal).Round(time.Millisecond)
 	}
 	return f
 }
@@ -130,28 +131,28 @@ func (g *generator) worsen(rise time.Duration) {
 	case MoreJitter:
 		g.addJitter(lasts, 0.035, 0.24)
 	case MoreLoss:
-		g.addOnLine(Loses, lasts).Loss = 0.22
+		g.addOnLine(fault.Loses, lasts).Loss = 0.22
 	case LongerGaps:
-		g.addOnLine(Silent, lasts).comesAtRandom(10*g.Token+g.seconds(5, 30), scaled(g.Token, 1.5))
+		comesAtRandom(g.addOnLine(fault.Silent, lasts), 10*g.Token+g.seconds(5, 30), fault.Scaled(g.Token, 1.5))
 	case MoreJitterAndLoss:
 		g.addJitter(lasts, 0.02, 0.08)
-		g.addOnLine(Loses, lasts).Loss = 0.15
+		g.addOnLine(fault.Loses, lasts).Loss = 0.15
 	case MoreOfAll:
 		g.addJitter(lasts, 0.02, 0.08)
-		g.addOnLine(Loses, lasts).Loss = 0.07
-		g.addOnLine(Silent, lasts).comesAtRandom(10*g.Token+g.seconds(5, 30), scaled(g.Token, 0.7))
+		g.addOnLine(fault.Loses, lasts).Loss = 0.07
+		comesAtRandom(g.addOnLine(fault.Silent, lasts), 10*g.Token+g.seconds(5, 30), fault.Scaled(g.Token, 0.7))
 	}
 
 	power := math.Round(10*g.between(1, 3)) / 10
 	for k := range g.Faults {
 		f := &g.Faults[k]
-		f.Shape, f.Rise, f.Power = Worsens, rise, power
+		f.Shape, f.Rise, f.Power = fault.Worsens, rise, power
 	}
 
 	if g.oneIn(3) {
 		g.Cluster.Links = 2
-		spare := g.addOnLine(Silent, lasts)
-		spare.Link, spare.From = 1, g.begin+scaled(rise, g.between(0.85, 1.1)).Round(time.Second)
+		spare := g.addOnLine(fault.Silent, lasts)
+		spare.Link, spare.From = 1, g.begin+fault.Scaled(rise, g.between(0.85, 1.1)).Round(time.Second)
 	}
 }
 
@@ -170,14 +171,14 @@ func (g *generator) twin(line Line) {
 		g.addJitter(lasts, size*0.004, size*0.015)
 	case RiseThatStops:
 		f := g.addJitter(lasts+3*time.Minute, size*0.004, size*0.015)
-		f.Shape, f.Rise, f.Power = Levels, g.seconds(120, 360), 1
+		f.Shape, f.Rise, f.Power = fault.Levels, g.seconds(120, 360), 1
 	case NewRoute:
-		g.addOnLine(Queues, lasts).Wait = g.millis(5, 30)
+		g.addOnLine(fault.Queues, lasts).Wait = g.millis(5, 30)
 	case Backups: // Three nights would take too long, so they follow each other within minutes.
 		every, length := g.seconds(420, 540), g.seconds(130, 220)
 
-		f := g.addOnLine(Queues, 2*every+length)
-		f.Wait, f.Shape, f.OneWay = scaled(g.Token, size*0.03).Round(time.Millisecond), Sawtooth, true
-		f.comes(every, length)
+		f := g.addOnLine(fault.Queues, 2*every+length)
+		f.Wait, f.Shape, f.OneWay = fault.Scaled(g.Token, size*0.03).Round(time.Millisecond), fault.Sawtooth, true
+		comes(f, every, length)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/corosync/sim"
 )
 
 // A line that gets worse is played for this long after the first fence, or else after the first split. With HA, a
@@ -45,20 +44,20 @@ type moment struct {
 }
 
 // fallen reports whether a line that gets worse has shown its outcome.
-func (p *player) fallen() bool {
+func (p *recorder) fallen() bool {
 	r, wait := p.record, afterSplit
 	if p.c.Armed {
 		wait = afterSplitWithHA
 	}
 
 	if r.Fenced > 0 {
-		return p.now() >= r.Fenced+afterFence
+		return p.Now() >= r.Fenced+afterFence
 	}
-	return r.Split > 0 && p.now() >= r.Split+wait
+	return r.Split > 0 && p.Now() >= r.Split+wait
 }
 
 // noteMoment adds the present tick to the record.
-func (p *player) noteMoment(split bool) {
+func (p *recorder) noteMoment(split bool) {
 	var m moment
 	if p.record.FirstLoss > 0 {
 		m.truth = warning
@@ -68,26 +67,10 @@ func (p *player) noteMoment(split bool) {
 		if split || p.record.Fenced > 0 || !s.daemon.Quorate || s.unrenewed > countsDownAfter {
 			m.truth = page
 		}
-		if p.nodes[k].Agent != nil {
+		if p.Nodes[k].Agent() != nil {
 			m.calm = m.calm || s.state == checker.Safe || s.state == checker.Recovering
 			m.alert = m.alert || s.state == checker.AtRisk || s.state == checker.NotSafe
 		}
 	}
 	p.record.moments = append(p.record.moments, m)
-}
-
-// followWrites tells Proxmox VE what the ring has delivered, and notes how long each watchdog has waited.
-func (p *player) followWrites() {
-	p.Driver.Look(func(c *sim.Cluster) {
-		for _, n := range p.nodes {
-			p.pve.Delivered(n.ID, c.Delivered(n.ID))
-		}
-	})
-
-	for _, n := range p.nodes {
-		unrenewed := p.pve.Unrenewed(n.ID)
-		if p.seen[n.ID-1].unrenewed = unrenewed; p.now() > p.c.Faults[0].From { // The very first round comes late.
-			p.record.Unrenewed = max(p.record.Unrenewed, unrenewed)
-		}
-	}
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // Worsening is what the table needs of a case of the WorseningSet, besides its Result. Times are seconds, and zero means never.
@@ -33,7 +35,7 @@ func judgeWorsening(r *Record) *Worsening {
 	c := r.Case
 	w := &Worsening{Line: c.Line, Fell: seconds(r.fell()), Countdown: seconds(r.Countdown)}
 
-	alarms := referenceAlarms(c, newNetwork(c, c.timeline()), r.Lasts)
+	alarms := referenceAlarms(c, c.network(c.timeline()...), r.Lasts)
 	if len(alarms) > 0 {
 		w.Reference = seconds(alarms[0])
 	}
@@ -122,7 +124,7 @@ func (r *Record) firstSign() time.Duration {
 		sign = time.Duration(begin+k+1) * tick
 	}
 	if len(r.Messages) > 0 {
-		sign = min(cmp.Or(sign, noLimit), r.Messages[0].At)
+		sign = min(cmp.Or(sign, fault.Never), r.Messages[0].At)
 	}
 	return sign
 }

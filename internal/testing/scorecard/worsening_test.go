@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 func TestGenerateWorsening(t *testing.T) {
@@ -21,7 +22,7 @@ func TestGenerateWorsening(t *testing.T) {
 		if !reflect.DeepEqual(c, GenerateWorsening(seed)) || strings.Contains(c.String(), "\n") {
 			t.Fatalf("not repeatable, or not one line: %v", c)
 		}
-		if slices.ContainsFunc(c.Faults, func(f Fault) bool { return f.Link >= c.Cluster.Links || f.From >= f.Until }) {
+		if slices.ContainsFunc(c.Faults, func(f fault.Fault) bool { return f.Link >= c.Cluster.Links || f.From >= f.Until }) {
 			t.Errorf("a fault has no link or no time: %v", c)
 		}
 	}
@@ -48,23 +49,23 @@ func TestStoredCases(t *testing.T) {
 }
 
 func TestJitterKeepsOrder(t *testing.T) {
-	for _, spread := range []Spread{Pareto, Normal} {
-		c := Case{Cluster: threeNodes(1), Faults: []Fault{
-			{What: Jitters, Nodes: []uint32{3}, Until: time.Minute, Wait: 100 * time.Millisecond, Spread: spread, Step: 100 * time.Millisecond},
+	for _, spread := range []fault.Spread{fault.Pareto, fault.Normal} {
+		c := Case{Cluster: threeNodes(1), Faults: []fault.Fault{
+			{What: fault.Jitters, Nodes: []uint32{3}, Until: time.Minute, Wait: 100 * time.Millisecond, Spread: spread, Step: 100 * time.Millisecond},
 		}}
-		n := newNetwork(c, c.timeline())
+		n := c.network(c.timeline()...)
 
 		var last, longest time.Duration
 		differs := false
 		for at := time.Duration(0); at < time.Minute; at += 10 * time.Millisecond {
-			delay := n.path(3, 1, 0).at(at).Delay
+			delay := n.At(3, 1, 0, at).Delay
 			if at+delay < last {
 				t.Fatalf("%s: the packet of %v overtakes another", spread, at)
 			}
-			last, longest, differs = at+delay, max(longest, delay), differs || delay != n.path(1, 3, 0).at(at).Delay
+			last, longest, differs = at+delay, max(longest, delay), differs || delay != n.At(1, 3, 0, at).Delay
 		}
 
-		if !differs || longest < 200*time.Millisecond || longest > time.Second != (spread == Pareto) {
+		if !differs || longest < 200*time.Millisecond || longest > time.Second != (spread == fault.Pareto) {
 			t.Errorf("%s: the longest delay is %v; the directions differ: %v", spread, longest, differs)
 		}
 	}
@@ -74,19 +75,19 @@ func TestReferenceRule(t *testing.T) {
 	const ms, s = time.Millisecond, time.Second
 
 	for name, x := range map[string]struct {
-		fault Fault
+		fault fault.Fault
 		want  []time.Duration
 	}{
-		"40 ms more are half of the mean after 30 s": {Fault{What: Queues, From: 100 * s, Wait: 20 * ms}, []time.Duration{189 * s}},
-		"18 ms more":      {Fault{What: Queues, From: 100 * s, Wait: 9 * ms}, nil},
-		"always as slow":  {Fault{What: Queues, Wait: 50 * ms}, nil},
-		"only loss":       {Fault{What: Loses, From: 100 * s, Loss: 0.3}, nil},
-		"each recurrence": {Fault{What: Queues, From: 100 * s, Wait: 20 * ms, Every: 300 * s, For: 100 * s}, []time.Duration{189 * s, 489 * s}},
+		"40 ms more are half of the mean after 30 s": {fault.Fault{What: fault.Queues, From: 100 * s, Wait: 20 * ms}, []time.Duration{189 * s}},
+		"18 ms more":      {fault.Fault{What: fault.Queues, From: 100 * s, Wait: 9 * ms}, nil},
+		"always as slow":  {fault.Fault{What: fault.Queues, Wait: 50 * ms}, nil},
+		"only loss":       {fault.Fault{What: fault.Loses, From: 100 * s, Loss: 0.3}, nil},
+		"each recurrence": {fault.Fault{What: fault.Queues, From: 100 * s, Wait: 20 * ms, Every: 300 * s, For: 100 * s}, []time.Duration{189 * s, 489 * s}},
 	} {
 		x.fault.Nodes, x.fault.Until = []uint32{3}, 600*s
-		c := Case{Cluster: threeNodes(1), Faults: []Fault{x.fault}}
+		c := Case{Cluster: threeNodes(1), Faults: []fault.Fault{x.fault}}
 
-		if got := referenceAlarms(c, newNetwork(c, c.timeline()), 600*s); !slices.Equal(got, x.want) {
+		if got := referenceAlarms(c, c.network(c.timeline()...), 600*s); !slices.Equal(got, x.want) {
 			t.Errorf("%s: fires at %v, want %v", name, got, x.want)
 		}
 	}
@@ -113,7 +114,7 @@ func TestJudgeWorsening(t *testing.T) {
 	warn, alarm := checker.Warning.String(), checker.Critical.String()
 
 	r := &Record{
-		Case:  Case{Kind: WorsensFast, Cluster: threeNodes(1), Faults: []Fault{{What: Loses, Nodes: []uint32{3}, From: 10 * s, Until: 300 * s}}},
+		Case:  Case{Kind: WorsensFast, Cluster: threeNodes(1), Faults: []fault.Fault{{What: fault.Loses, Nodes: []uint32{3}, From: 10 * s, Until: 300 * s}}},
 		Lasts: 300 * s, FirstLoss: 100 * s, Split: 200 * s, Countdown: 199 * s, Fenced: 270 * s,
 		Messages: []Message{
 			{At: 80 * s, Status: "firing", Severity: warn},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -49,7 +50,7 @@ func (x realPoint) play(t *testing.T, seed uint64) float64 {
 			if rest == 0 {
 				from, to = to, rng.Float64()
 			}
-			last = max(last, at+scaled(time.Millisecond, float64(x.jitter)*(from+(to-from)*rest)))
+			last = max(last, at+fault.Scaled(time.Millisecond, float64(x.jitter)*(from+(to-from)*rest)))
 			arrivals[way] = append(arrivals[way], last)
 		}
 	}
@@ -57,7 +58,7 @@ func (x realPoint) play(t *testing.T, seed uint64) float64 {
 	return Play(t, Case{
 		Seed: seed, Kind: HarmlessTwin, Armed: true, withoutAgents: true, Distance: 1500 * time.Microsecond,
 		Cluster: scenario.Cluster{Sites: []int{2, 2}, Links: 1, Device: &scenario.Device{Algorithm: "ffsplit", TieBreaker: "lowest"}},
-		Faults:  []Fault{{What: Loses, Nodes: []uint32{3, 4}, From: begin, Until: until, Loss: x.loss / 100}},
+		Faults:  []fault.Fault{{What: fault.Loses, Nodes: []uint32{3, 4}, From: begin, Until: until, Loss: x.loss / 100}},
 		Script: func(l *simnet.Link, from, to uint32, _ int, now time.Duration) {
 			if way := (from - 1) / 2; way != (to-1)/2 && now >= begin && now < until {
 				l.Delay += arrivals[way][(now-begin)/time.Millisecond] - now.Truncate(time.Millisecond)

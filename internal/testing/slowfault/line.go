@@ -8,17 +8,19 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"sort"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
 // Kind is what a line does.
 type Kind string
 
-// The kinds that stay as they are.
+// The kinds.
 const (
 	Steady   Kind = "steady loss"
 	Bursts   Kind = "bursts"   // It loses everything, often and briefly.
@@ -27,17 +29,11 @@ const (
 	Queues   Kind = "queues"   // A queue fills for some seconds.
 	Pulses   Kind = "pulses"   // It loses a share of its packets for some seconds.
 	Swings   Kind = "swings"   // Its loss rises and falls within minutes.
-)
-
-// The kinds that change.
-const (
-	Backup  Kind = "backup"         // A queue is full for a while, and drops packets.
-	Decay   Kind = "decaying cable" // The loss grows a thousandfold.
-	Filling Kind = "growing queue"
+	Backup   Kind = "backup"   // A queue is full for a while, and drops packets. The others do not change with time.
 )
 
 // kinds has steady loss as often as real lines do.
-var kinds = []Kind{Steady, Decay, Bursts, Steady, Jitter, Filling, Steady, Reroutes, Queues, Steady, Backup}
+var kinds = []Kind{Steady, Bursts, Steady, Jitter, Steady, Reroutes, Queues, Steady, Backup}
 
 // Line is a cluster, and what the line between its last site and the others does.
 type Line struct {
@@ -53,28 +49,19 @@ type Line struct {
 	// AtSender says that the queue of a kind that has one is in the port of the last node, and not on the line.
 	AtSender bool
 
-	Loss   float64       // It is that of Steady, Pulses and Backup, the median of Swings, and the last one of Decay.
+	Loss   float64       // It is that of Steady, Pulses and Backup, and the median of Swings.
 	Every  time.Duration // It is the mean time from one interruption to the next.
 	Length time.Duration // It is the usual length of a gap, or the delay.
 
-	interruptions []interruption
-	waves         []wave
-}
-
-// An interruption is a time in which the line carries nothing, or delays its packets.
-type interruption struct{ from, length, delay time.Duration }
-
-// State is what a path does at one instant, beyond the delay of a healthy one.
-type State struct {
-	Loss  float64
-	Delay time.Duration
+	interruptions []fault.Span // In these times the line carries nothing, or delays its packets.
+	waves         []fault.Wave
 }
 
 // Generate returns the line of a seed. Seeds that follow each other go through all kinds.
 func Generate(seed uint64, lasts time.Duration) Line {
 	rng := rand.New(rand.NewPCG(seed, 0x6c696e65))
 	l := Line{Seed: seed, Kind: kinds[seed%uint64(len(kinds))], Cluster: generateCluster(rng), Links: 1, Lasts: lasts}
-	if rng.IntN(2) == 0 || l.Changes() {
+	if rng.IntN(2) == 0 || l.Kind == Backup {
 		l.Links = l.Cluster.Links
 	}
 
@@ -96,13 +83,9 @@ func Generate(seed uint64, lasts time.Duration) Line {
 		l.Every, l.Length = span(3*time.Minute, 10*time.Minute), span(50*time.Millisecond, 600*time.Millisecond)
 	case Backup:
 		l.Loss, l.Length = between(0.002, 0.02), span(50*time.Millisecond, 600*time.Millisecond)
-	case Decay:
-		l.Loss = between(0.01, 0.05)
-	case Filling:
-		l.Length = span(2*time.Second, 4*time.Second)
 	}
 
-	l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
+	l.interruptions = l.drawInterruptions(rng, fault.Never, lasts+time.Hour)
 	l.AtSender = l.Queues() && rng.IntN(2) == 0
 	l.Distance = time.Duration(between(float64(nearby), float64(20*time.Millisecond)))
 	return l
@@ -127,34 +110,31 @@ func generateCluster(rng *rand.Rand) scenario.Cluster {
 const longestStall = 1500 * time.Millisecond
 
 // drawInterruptions returns interruptions that come at random, but after at most longestPause.
-func (l Line) drawInterruptions(rng *rand.Rand, longestPause, until time.Duration) (all []interruption) {
-	times := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
-
+func (l Line) drawInterruptions(rng *rand.Rand, longestPause, until time.Duration) (all []fault.Span) {
 	for at := time.Duration(0); l.Every > 0 && at < until; {
-		s := interruption{from: at + min(times(l.Every, rng.ExpFloat64()), longestPause)}
+		from := at + min(fault.Scaled(l.Every, rng.ExpFloat64()), longestPause)
+
+		var length time.Duration
 		switch l.Kind {
 		case Bursts:
-			s.length = times(l.Length, rng.ExpFloat64())
+			length = fault.Scaled(l.Length, rng.ExpFloat64())
 		case Reroutes:
-			s.length = times(l.Length, 0.75+rng.Float64()/2)
+			length = fault.Scaled(l.Length, 0.75+rng.Float64()/2)
 		case Jitter:
-			s.length = min(times(l.Length, math.Pow(1-rng.Float64(), -1/1.3)), longestStall)
-			s.delay = s.length
+			length = min(fault.Scaled(l.Length, math.Pow(1-rng.Float64(), -1/1.3)), longestStall)
 		case Pulses:
-			s.length = times(l.Length, 0.5+rng.Float64())
+			length = fault.Scaled(l.Length, 0.5+rng.Float64())
 		case Queues:
-			s.length, s.delay = times(10*time.Second, 0.5+rng.Float64()), l.Length
+			length = fault.Scaled(10*time.Second, 0.5+rng.Float64())
 		}
-		all, at = append(all, s), s.from+s.length
+		at = from + length
+		all = append(all, fault.Span{From: from, Until: at})
 	}
 	return all
 }
 
-// Changes reports whether the line becomes worse while it lasts.
-func (l Line) Changes() bool { return l.Kind == Backup || l.Kind == Decay || l.Kind == Filling }
-
 // Queues reports whether the delay of the line is that of a queue, which takes time to fill.
-func (l Line) Queues() bool { return l.Kind == Queues || l.Kind == Backup || l.Kind == Filling }
+func (l Line) Queues() bool { return l.Kind == Queues || l.Kind == Backup }
 
 // Has reports whether a path is on the line.
 func (l Line) Has(from, to uint32, link int) bool {
@@ -184,45 +164,59 @@ func (l Line) Usual(from, to uint32) time.Duration {
 	return nearby
 }
 
-// At returns the state of the line's paths at a time since its start.
-func (l Line) At(since time.Duration) State {
-	progress := min(float64(since)/float64(l.Lasts), 1)
+// At returns what the line's paths do at a time since its start, beyond the delay of healthy ones.
+func (l Line) At(since time.Duration) (link simnet.Link) {
+	f := l.fault()
+	f.Impair(&link, since)
+	return link
+}
+
+// always is the only episode of a line without interruptions.
+var always = []fault.Span{{Until: fault.Never}}
+
+// fault returns what the line does, without its place.
+func (l Line) fault() fault.Timed {
+	f := fault.Timed{Fault: fault.Fault{What: fault.Loses, Loss: l.Loss}, Episodes: l.interruptions}
 
 	switch l.Kind {
 	case Steady:
-		return State{Loss: l.Loss}
+		f.Episodes = always
 	case Swings:
-		return State{Loss: l.Loss * l.swing(since)}
-	case Decay:
-		return State{Loss: l.Loss * math.Pow(1000, progress-1)}
-	case Filling:
-		return State{Delay: time.Duration(progress * float64(l.Length))}
+		f.Episodes, f.Shape, f.Waves = always, fault.Swings, l.waves
+	case Bursts, Reroutes:
+		f.Loss = 1
+	case Jitter:
+		f.What = fault.Holds
+	case Queues:
+		f.What, f.Wait = fault.Queues, l.Length
 	case Backup:
-		if progress < 0.3 || progress > 0.6 {
-			return State{}
-		}
-		return State{Loss: l.Loss, Delay: l.filled(since - 3*l.Lasts/10)}
+		f.What, f.Wait, f.Episodes = fault.Queues, l.Length, []fault.Span{{From: 3 * l.Lasts / 10, Until: 6 * l.Lasts / 10}}
 	}
-
-	k := sort.Search(len(l.interruptions), func(k int) bool { return l.interruptions[k].from > since }) - 1
-	if k < 0 || since >= l.interruptions[k].from+l.interruptions[k].length {
-		return State{}
-	}
-
-	// A queue drains in order: no packet overtakes another.
-	switch s := l.interruptions[k]; {
-	case l.Kind == Pulses:
-		return State{Loss: l.Loss}
-	case l.Queues():
-		return State{Delay: min(l.filled(since-s.from), s.from+s.length-since)}
-	case s.delay > 0:
-		return State{Delay: min(s.delay, s.from+s.length-since)}
-	}
-	return State{Loss: 1}
+	return f
 }
 
-// filled returns the wait in a queue into which a quarter more than it can send has flowed for some time.
-func (l Line) filled(flowing time.Duration) time.Duration { return min(l.Length, flowing/4) }
+// network returns the paths of the cluster, with the line as it is from a time on.
+func (l Line) network(from time.Duration) *fault.Network {
+	var nodes []uint32
+	for _, n := range l.Cluster.Nodes() {
+		nodes = append(nodes, n.ID)
+	}
+
+	f := l.fault()
+	f.From, f.Nodes = -from, slices.DeleteFunc(slices.Clone(nodes), func(id uint32) bool { return !l.crosses(1, id) })
+	if l.AtSender {
+		f.Nodes, f.OneWay = nodes[len(nodes)-1:], true
+	}
+
+	var links []int
+	var faults []fault.Timed
+	for f.Link = range l.Cluster.Links {
+		if links = append(links, f.Link); f.Link < l.Links {
+			faults = append(faults, f)
+		}
+	}
+	return fault.NewNetwork(nodes, links, l.Usual, faults...)
+}
 
 func (l Line) String() string {
 	parts := []string{string(l.Kind)}

@@ -4,13 +4,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // Truth is how often a line costs the token, per hour. The true rate lies between Low and High.
@@ -25,7 +24,7 @@ func Costly(seed uint64, count int, lasts time.Duration) (all []Line) {
 	kinds := map[Kind]int{}
 	for ; len(all) < count; seed++ {
 		l := Generate(seed, lasts)
-		if l.Changes() || l.Cluster.Links > 1 || 2*kinds[l.Kind] >= count {
+		if l.Kind == Backup || l.Cluster.Links > 1 || 2*kinds[l.Kind] >= count {
 			continue
 		}
 
@@ -49,21 +48,18 @@ func (l Line) fromFirstInterruption() Line {
 		return l
 	}
 
-	earlier := l.interruptions[0].from - healthyFor
+	earlier := l.interruptions[0].From - healthyFor
 
 	l.interruptions = slices.Clone(l.interruptions)
 	for k := range l.interruptions {
-		l.interruptions[k].from -= earlier
+		l.interruptions[k].From -= earlier
+		l.interruptions[k].Until -= earlier
 	}
 	return l
 }
 
 // ringFor is how long the model runs one ring.
 const ringFor = 10 * time.Minute
-
-// knet's back-off ends within longestPause, so an interruption does not affect the next one. The value is not a multiple of any
-// timer, so interruptions begin at all phases.
-const longestPause = 15137 * time.Millisecond
 
 // Truth runs the model of a cluster on a line that does not change, for at most longest in each of a few attempts.
 // Rare token losses are made countable: long pauses between interruptions are cut short, and loss is raised.
@@ -75,7 +71,7 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 
 	if l.Kind != Steady {
 		rate := l.count(c, longest)
-		meanPause := float64(l.Every) * (1 - math.Exp(-float64(longestPause)/float64(l.Every)))
+		meanPause := float64(l.Every) * (1 - math.Exp(-float64(fault.LongestPause)/float64(l.Every)))
 		by := (meanPause + float64(l.meanLength())) / float64(l.Every+l.meanLength())
 		return Truth{rate.Low * by, rate.PerHour * by, rate.High * by}
 	}
@@ -101,7 +97,7 @@ func (l Line) Truth(c model.Cluster, longest time.Duration) Truth {
 
 func (l Line) meanLength() (sum time.Duration) {
 	for _, s := range l.interruptions {
-		sum += s.length
+		sum += s.Length()
 	}
 	return sum / time.Duration(max(len(l.interruptions), 1))
 }
@@ -114,7 +110,7 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 
 	losses, simulated := 0, time.Duration(0)
 	for ; losses < enough && simulated < longest; simulated += ringFor {
-		l.interruptions = l.drawInterruptions(rng, longestPause, ringFor)
+		l.interruptions = l.drawInterruptions(rng, fault.LongestPause, ringFor)
 
 		// Each ring meets the swings at another point.
 		var begin time.Duration
@@ -122,40 +118,11 @@ func (l Line) count(c model.Cluster, longest time.Duration) forecast.Rate {
 			begin = time.Duration(rng.Int64N(int64(l.Lasts)))
 		}
 
-		var network totem.Network = totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
-			path := c.Path(p.From, p.To, p.Link)
-			usual := l.Usual(path.From, path.To)
-			if !l.Has(path.From, path.To, path.Link) {
-				return usual, true
-			}
-
-			s := l.At(begin + p.At)
-			return usual + s.Delay, s.Loss == 0 || rng.Float64() >= s.Loss
-		})
-
-		if l.Every > 0 {
-			network = calmBetween{network, l.interruptions}
-		}
-
-		outcome, err := model.Run(c, network, model.Settings{Rand: rng}, ringFor)
+		outcome, err := model.Run(c, l.network(begin).Model(rng), model.Settings{Rand: rng}, ringFor)
 		if err != nil {
 			panic(err) // The generator makes only clusters that the model can run.
 		}
 		losses += outcome.Disruptions
 	}
 	return forecast.RateOf(float64(losses), simulated)
-}
-
-// calmBetween lets a ring skip the time between the interruptions of a network.
-type calmBetween struct {
-	totem.Network
-	interruptions []interruption
-}
-
-func (c calmBetween) CalmUntil(now time.Duration) time.Duration {
-	next := sort.Search(len(c.interruptions), func(k int) bool { return c.interruptions[k].from+c.interruptions[k].length > now })
-	if next == len(c.interruptions) {
-		return now
-	}
-	return c.interruptions[next].from
 }

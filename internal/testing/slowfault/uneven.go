@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 )
 
 // UnevenLoss returns a line whose loss follows its load. Even seeds give Pulses, and odd ones give Swings.
@@ -20,14 +22,14 @@ func UnevenLoss(seed uint64, lasts time.Duration) Line {
 	if seed%2 == 0 {
 		l.Kind, l.Loss = Pulses, between(0.03, 0.25)
 		l.Length, l.Every = seconds(3, 12), seconds(25, 120)
-		l.interruptions = l.drawInterruptions(rng, math.MaxInt64, lasts+time.Hour)
+		l.interruptions = l.drawInterruptions(rng, fault.Never, lasts+time.Hour)
 
 		return l
 	}
 
 	l.Kind, l.Loss = Swings, between(0.0007, 0.005)
 	for range 3 {
-		l.waves = append(l.waves, wave{period: seconds(90, 600), phase: rng.Float64(), height: between(0.5, 1.1)})
+		l.waves = append(l.waves, fault.Wave{Period: seconds(90, 600), Phase: rng.Float64(), Height: between(0.5, 1.1)})
 	}
 	return l
 }
@@ -36,22 +38,7 @@ func UnevenLoss(seed uint64, lasts time.Duration) Line {
 func (l Line) WithEvenPulses() Line {
 	l.Kind, l.interruptions = Pulses, nil
 	for at := l.Every; at < l.Lasts+time.Hour; at += l.Length + l.Every {
-		l.interruptions = append(l.interruptions, interruption{from: at, length: l.Length})
+		l.interruptions = append(l.interruptions, fault.Span{From: at, Until: at + l.Length})
 	}
 	return l
-}
-
-// A wave is one part of the logarithm of the loss of Swings.
-type wave struct {
-	period        time.Duration
-	phase, height float64
-}
-
-// swing returns the loss of Swings at a time, as a multiple of its median.
-func (l Line) swing(since time.Duration) float64 {
-	sum := 0.0
-	for _, w := range l.waves {
-		sum += w.height * math.Sin(2*math.Pi*(w.phase+float64(since)/float64(w.period)))
-	}
-	return math.Exp(sum)
 }

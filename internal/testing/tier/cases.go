@@ -12,19 +12,19 @@ func chosenSeed(t testing.TB) (seed uint64, chosen bool) {
 	t.Helper()
 
 	text := os.Getenv("NIGHTLY")
-	if text == "" || text == "on" {
+	if text == "" || text == "on" || text == "full" {
 		return 0, false
 	}
 
 	seed, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		t.Fatalf(`NIGHTLY is %q, but must be "on" or a seed, such as 1`, text)
+		t.Fatalf(`NIGHTLY is %q, but must be "on", "full" or a seed, such as 1`, text)
 	}
 	return seed, true
 }
 
-// IsWhole reports whether the run is a measurement, which plays every case of a table however long that takes.
-func IsWhole(t testing.TB) bool {
+// IsMeasurement reports whether NIGHTLY has a number, with which somebody measures a figure of the manual.
+func IsMeasurement(t testing.TB) bool {
 	t.Helper()
 	_, chosen := chosenSeed(t)
 	return chosen
@@ -39,29 +39,37 @@ func Seed(t testing.TB, fixed uint64) uint64 {
 	return fixed
 }
 
-// NewSeed is Seed, but gives each night another one. It is for a property that holds without exception, and for a series
-// that fails only on a false certain statement about quorum, or on more misses than chance explains: see MostMisses.
+// NewSeed is Seed, or else the number in NEW_SEED. The night runs a test that calls it or NewSeries a second time, with
+// that variable. A failure then is only a warning, unless it is a panic or has FalseNote: fixed seeds decide the colour.
 func NewSeed(t testing.TB, fixed uint64) uint64 {
 	t.Helper()
-	if !IsNightly() {
-		return fixed
+	if !OnNewSeeds() {
+		return Seed(t, fixed)
 	}
 
-	seed := Seed(t, uint64(time.Now().Unix()))
-	t.Logf("NIGHTLY=%d repeats these cases", seed)
+	seed, err := strconv.ParseUint(os.Getenv("NEW_SEED"), 10, 64)
+	if err != nil {
+		t.Fatalf("NEW_SEED must be a number: %v", err)
+	}
 	return seed
 }
 
-// Series returns the seeds of that many generated cases. They count from 0, or from the number in NIGHTLY.
-func Series(t testing.TB, quick, long, night int) []uint64 {
+// OnNewSeeds reports whether NEW_SEED is set. A series should then fail on each wrong case, so that it becomes a named one.
+func OnNewSeeds() bool { return os.Getenv("NEW_SEED") != "" }
+
+// FalseNote is in the output of a test in which an agent was certain about quorum, and wrong. That fails on any seed.
+const FalseNote = "a false certain statement about quorum"
+
+// Series returns the seeds of as many generated cases as Count says. They count from 0, or from the number in NIGHTLY.
+func Series(t testing.TB, quick, long, full int) []uint64 {
 	t.Helper()
-	return countFrom(Seed(t, 0), Count(t, quick, long, night))
+	return countFrom(Seed(t, 0), Count(t, quick, long, full))
 }
 
 // NewSeries is Series from a NewSeed.
-func NewSeries(t testing.TB, quick, long, night int) []uint64 {
+func NewSeries(t testing.TB, quick, long, full int) []uint64 {
 	t.Helper()
-	return countFrom(NewSeed(t, 0), Count(t, quick, long, night))
+	return countFrom(NewSeed(t, 0), Count(t, quick, long, full))
 }
 
 func countFrom(first uint64, n int) []uint64 {
@@ -72,13 +80,16 @@ func countFrom(first uint64, n int) []uint64 {
 	return seeds
 }
 
-// Count is Pick for the length of a series. A number in SEEDS replaces the nightly one.
-func Count(t testing.TB, quick, long, night int) int {
+// Count returns the length of a series. A night has a third of the full one. From then on, a number in SEEDS replaces it.
+func Count(t testing.TB, quick, long, full int) int {
 	t.Helper()
 
 	text := os.Getenv("SEEDS")
-	if text == "" || !IsNightly() {
-		return Pick(t, quick, long, night)
+	switch {
+	case text == "" && IsFull():
+		return full
+	case text == "" || !IsNightly():
+		return Pick(t, quick, long, max(long, (full+2)/3))
 	}
 
 	count, err := strconv.Atoi(text)
@@ -94,10 +105,9 @@ func Sample[T any](t testing.TB, n int, cases []T) []T {
 }
 
 // InTurn returns n cases of a table that takes too long for one night. The next night gets the next n, and a
-// measurement gets all.
-func InTurn[T any](t testing.TB, n int, cases []T) []T {
-	t.Helper()
-	if IsWhole(t) {
+// full run gets all.
+func InTurn[T any](n int, cases []T) []T {
+	if IsFull() {
 		return cases
 	}
 	return turnOf(int(time.Now().Unix()/(24*60*60)), n, cases)
@@ -109,14 +119,4 @@ func turnOf[T any](day, n int, cases []T) []T {
 		some[k] = cases[(day*n+k)%len(cases)]
 	}
 	return some
-}
-
-// Weekly leaves a test that takes a large part of a night to one night of the week, and to measurements.
-func Weekly(t testing.TB, day time.Weekday) {
-	t.Helper()
-	Nightly(t)
-
-	if !IsWhole(t) && time.Now().UTC().Weekday() != day {
-		t.Skipf("runs on %vs, or with NIGHTLY=1", day)
-	}
 }

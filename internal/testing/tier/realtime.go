@@ -14,12 +14,8 @@ const minStall = 50 * time.Millisecond
 
 // RealTime marks a test whose result depends on the real clock, such as one that measures a gap on real sockets. It
 // watches for stalls of the process. If the test fails and there was one, it adds StallNote to the output. The make
-// targets then run the test once more, alone, and that result counts. The night counts its first try.
+// targets then run the test once more, alone, and that result counts.
 func RealTime(t testing.TB) {
-	if IsNightly() {
-		return
-	}
-
 	done := make(chan struct{})
 	longest := make(chan time.Duration)
 	started := time.Now()

@@ -2,10 +2,10 @@
 //
 //	make test     go test -short   the quick tests
 //	make long     go test          those with Long, and those of which make test ran only a part
-//	make nightly  NIGHTLY=on       all, also those with Nightly, and more cases of each series
+//	make nightly  NIGHTLY=on       those with Nightly, and a third of each series
+//	make full     NIGHTLY=full     all, also those with Full, and every series and table whole
 //
-// A number in place of "on" makes a measurement of the nightly tests: every series counts from that seed, and every table
-// is played whole.
+// A number in NIGHTLY is "full" with every series from that seed. NEW_SEED changes only the series that ask for new seeds.
 package tier
 
 import (
@@ -14,8 +14,11 @@ import (
 	"testing"
 )
 
-// NightlyNote is the reason with which Nightly skips a test.
-const NightlyNote = "runs with make nightly"
+// These are the reasons with which Nightly and Full skip a test.
+const (
+	NightlyNote = "runs with make nightly"
+	FullNote    = "runs with make full"
+)
 
 // Partial is the key of the attribute that marks a quick test for which make long has more cases.
 const Partial = "partial"
@@ -33,6 +36,15 @@ func Nightly(t testing.TB) {
 	t.Helper()
 	if !IsNightly() {
 		t.Skip(NightlyNote)
+	}
+}
+
+// Full leaves a test to the run before a release, or after a change of a model. It is for a calibration, a whole machine,
+// or a course that takes many minutes.
+func Full(t testing.TB) {
+	t.Helper()
+	if !IsFull() {
+		t.Skip(FullNote)
 	}
 }
 
@@ -55,6 +67,9 @@ func IsQuick(t testing.TB) bool {
 
 // IsNightly reports whether the nightly tests run.
 func IsNightly() bool { return os.Getenv("NIGHTLY") != "" }
+
+// IsFull reports whether all tests run, however long that takes.
+func IsFull() bool { return IsNightly() && os.Getenv("NIGHTLY") != "on" }
 
 // Pick returns the value for this run, such as the number of generated cases. If quick and long differ, make long
 // runs the test again.

@@ -33,20 +33,25 @@ func TestEachCaseHasItsTurn(t *testing.T) {
 	}
 }
 
-// TestSeeds: only a new series changes from night to night, and a number in NIGHTLY repeats it.
+// TestSeeds: a night has a third of a series, and only a new series takes the seed of that night.
 func TestSeeds(t *testing.T) {
 	t.Setenv("SEEDS", "")
 
 	for _, c := range []struct {
-		nightly string
-		first   uint64
-		isNew   bool
-	}{{"", 0, false}, {"on", 0, true}, {"17", 17, false}} {
+		nightly, newSeed string
+		usual, others    []uint64
+	}{
+		{"", "", []uint64{0}, []uint64{0}},
+		{"on", "", []uint64{0, 1}, []uint64{0, 1}},
+		{"on", "90", []uint64{0, 1}, []uint64{90, 91}},
+		{"full", "", []uint64{0, 1, 2, 3}, []uint64{0, 1, 2, 3}},
+		{"17", "", []uint64{17, 18, 19, 20}, []uint64{17, 18, 19, 20}},
+	} {
 		t.Setenv("NIGHTLY", c.nightly)
+		t.Setenv("NEW_SEED", c.newSeed)
 
-		usual, others := Series(t, 2, 2, 2), NewSeries(t, 2, 2, 2)
-		if !slices.Equal(usual, []uint64{c.first, c.first + 1}) || slices.Equal(usual, others) == c.isNew {
-			t.Errorf("NIGHTLY=%s: the seeds are %v, and the new ones %v", c.nightly, usual, others)
+		if usual, others := Series(t, 1, 1, 4), NewSeries(t, 1, 1, 4); !slices.Equal(usual, c.usual) || !slices.Equal(others, c.others) {
+			t.Errorf("%+v: the seeds are %v, and the new ones %v", c, usual, others)
 		}
 	}
 }

@@ -1,40 +1,41 @@
 // Command run plays the cases of package scorecard, and prints its table. `make scorecard` starts it.
 //
-//	run -cases 60 -out new.jsonl -against stored.jsonl   # plays what new.jsonl lacks, and compares
-//	run -out new.jsonl -against stored.jsonl             # only compares
-//	run -kind worsening -cases 36 -out new.jsonl         # plays lines that get worse; their cases are w1, w2 and so on
-//	run -case 17                                         # tells the story of one seed or named course
+//	run -dir bin                          # plays the stored cases of all sets, and compares each with its stored result
+//	run -dir bin -kind outage -seed 1001  # plays new ones of one set, and compares their rates with the stored ones
+//	run -case 17                          # tells the story of one seed or named case
+//
+// It keeps the results of this build in that folder, and plays no case twice.
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime/debug"
 	"runtime/pprof"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/scorecard"
 )
 
 var (
-	cases   = flag.Int("cases", 0, "how many generated cases the run has")
+	cases   = flag.Int("cases", 0, "how many generated cases each set has, each also with starved agents (default: as many as are stored)")
 	first   = flag.Uint64("seed", 1, "the first seed")
-	kinds   = flag.String("kind", "", "only these kinds, with commas: "+fmt.Sprint(scorecard.Kinds())+"; or "+scorecard.WorseningSet+", or some of "+fmt.Sprint(scorecard.WorseningKinds())+"; or "+scorecard.OutageSet+", or some of "+fmt.Sprint(scorecard.OutageKinds()))
-	out     = flag.String("out", "", "the `file` with this build's results; its cases are not played again")
-	against = flag.String("against", "", "the `file` with the results to compare with")
+	kinds   = flag.String("kind", "", "only this set, or these kinds of one set, with commas")
+	dir     = flag.String("dir", "", "the `folder` for the results of this build")
+	store   = flag.Bool("store", false, "replace the stored results; run it in the root of the module")
+	informs = flag.Bool("informs", false, "fail only on a false statement")
 	workers = flag.Int("j", 1, "how many cases are played at once")
-	limit   = flag.Duration("for", 0, "begin no case after this time")
+	verbose = flag.Bool("progress", false, "print each case when it has been played")
 	list    = flag.Bool("list", false, "print the cases, and play none")
-	one     = flag.String("case", "", "tell the story of one seed or named course")
+	one     = flag.String("case", "", "tell the story of one seed or named case")
 	texts   = flag.Bool("texts", false, "with -case: print the whole text of each message")
 	profile = flag.String("profile", "", "write a CPU profile to this `file`")
 )
@@ -62,14 +63,16 @@ func run(t *testing.T) {
 		check(fmt.Errorf("unexpected argument %q; see -help", flag.Arg(0)))
 	case *one != "":
 		tellStory(t)
-	case *list:
-		for _, c := range chosen() {
-			fmt.Println(c)
-		}
-	case *out == "":
-		check(errors.New("name a file for the results with -out, or one case with -case"))
+	case *dir == "" && !*list:
+		check(errors.New("name a folder for the results with -dir, or one case with -case"))
+	case *kinds != "":
+		set, only, err := scorecard.Select(*kinds)
+		check(err)
+		score(t, set, only)
 	default:
-		score(t)
+		for _, set := range scorecard.Sets() {
+			score(t, set, nil)
+		}
 	}
 }
 
@@ -80,78 +83,11 @@ func check(err error) {
 	}
 }
 
-// wanted reports whether -kind includes a kind.
-func wanted(kind scorecard.Kind) bool {
-	switch *kinds {
-	case "":
-		return !kind.IsWorsening() && !kind.IsOutage()
-	case scorecard.OutageSet:
-		return kind.IsOutage()
-	case scorecard.WorseningSet:
-		return kind.IsWorsening()
-	}
-	return slices.Contains(strings.Split(*kinds, ","), string(kind))
-}
-
-// chosen returns the cases that the flags ask for.
-func chosen() (all []scorecard.Case) {
-	generate, known := scorecard.Generate, scorecard.Kinds()
-	if strings.HasPrefix(*kinds, scorecard.WorseningSet) {
-		generate, known = scorecard.GenerateWorsening, scorecard.WorseningKinds()
-	}
-	if strings.HasPrefix(*kinds, scorecard.OutageSet) {
-		generate, known = scorecard.GenerateOutage, scorecard.OutageKinds()
-	}
-
-	for kind := range strings.SplitSeq(*kinds, ",") {
-		if !slices.Contains([]string{"", scorecard.WorseningSet, scorecard.OutageSet}, *kinds) && !slices.Contains(known, scorecard.Kind(kind)) {
-			check(fmt.Errorf("-kind: %q is none of %v", kind, known))
-		}
-	}
-
-	for seed := *first; len(all) < *cases; seed++ {
-		if c := generate(seed); wanted(c.Kind) {
-			all = append(all, c)
-		}
-	}
-
-	if *kinds == "" && *first == 1 {
-		all = append(all, scorecard.OpenCases()...)
-	}
-	return all
-}
-
-func named(name string) (scorecard.Case, error) {
-	if seed, err := strconv.ParseUint(name, 10, 64); err == nil {
-		return scorecard.Generate(seed), nil
-	}
-	if seed, err := strconv.ParseUint(strings.TrimPrefix(name, "w"), 10, 64); err == nil {
-		return scorecard.GenerateWorsening(seed), nil
-	}
-	if seed, err := strconv.ParseUint(strings.TrimPrefix(name, "o"), 10, 64); err == nil {
-		return scorecard.GenerateOutage(seed), nil
-	}
-
-	known := slices.Concat(scorecard.CostCases(), scorecard.OpenCases())
-	for _, course := range scorecard.Courses() {
-		known = append(known, course.Case)
-	}
-
-	var names []string
-	for _, c := range known {
-		if c.Name == name {
-			return c, nil
-		}
-		names = append(names, c.Name)
-	}
-	return scorecard.Case{}, fmt.Errorf("-case: %q is neither a seed nor one of %v", name, names)
-}
-
 func tellStory(t *testing.T) {
-	c, err := named(*one)
+	c, err := scorecard.Named(*one)
 	check(err)
 
-	if c.Kind == scorecard.HealthyCost || c.Kind == scorecard.LossyCost {
+	if c.Kind.IsCost() {
 		fmt.Printf("%v\n%+v\n", c, *scorecard.Measure(t, c).Cost)
 		return
 	}
@@ -173,35 +109,58 @@ func tellStory(t *testing.T) {
 	}
 }
 
-func score(t *testing.T) {
-	var stored []scorecard.Result
-	if *against != "" {
-		_, err := os.Stat(*against)
-		check(err)
-		stored, err = scorecard.Load(*against)
-		check(err)
+// score plays the chosen cases of a set, and prints their table.
+func score(t *testing.T, set scorecard.Set, only []scorecard.Kind) {
+	chosen := set.Cases(*first, cmp.Or(*cases, set.Size), only)
+	if *list {
+		for _, c := range chosen {
+			fmt.Println(c)
+		}
+		return
 	}
 
-	if *cases > 0 {
-		playMissing(t)
+	if set.Name == scorecard.Sets()[0].Name && only == nil && *first == 1 {
+		chosen = append(scorecard.CostCases(), chosen...)
 	}
 
-	results, err := scorecard.Load(*out)
+	file := filepath.Join(*dir, set.Name+".jsonl")
+	check(os.MkdirAll(*dir, 0o755))
+	playMissing(t, file, chosen)
+
+	all, err := scorecard.Load(file)
 	check(err)
-	results = slices.DeleteFunc(results, func(r scorecard.Result) bool { return !wanted(r.Kind) })
-	if len(results) == 0 {
-		check(fmt.Errorf("%s has no such results; play some with -cases", *out))
+	var results []scorecard.Result
+	for _, c := range chosen {
+		if k := slices.IndexFunc(all, func(r scorecard.Result) bool { return r.Case == c.String() }); k >= 0 {
+			results = append(results, all[k])
+		}
 	}
 
-	for _, failure := range scorecard.Report(os.Stdout, results, stored) {
-		fmt.Println(failure)
+	if *store {
+		check(scorecard.Save(filepath.Join("internal/testing/scorecard", set.File()), results))
+	}
+	compare(t, set, results)
+}
+
+func compare(t *testing.T, set scorecard.Set, results []scorecard.Result) {
+	stored, err := set.Stored()
+	check(err)
+
+	fmt.Printf("\nThe set %q: ", set.Name)
+	for _, row := range scorecard.Report(os.Stdout, results, stored) {
+		if fmt.Println(row); !*informs && !*store {
+			t.Fail()
+		}
+	}
+	for _, statement := range scorecard.FalseStatements(results) {
+		fmt.Println(statement)
 		t.Fail()
 	}
 }
 
-// playMissing plays the chosen cases that have no result yet. After an interrupt it ends those that have begun.
-func playMissing(t *testing.T) {
-	have, err := scorecard.Load(*out)
+// playMissing plays the cases that have no result in a file yet. After an interrupt it ends those that have begun.
+func playMissing(t *testing.T, file string, cases []scorecard.Case) {
+	have, err := scorecard.Load(file)
 	check(err)
 
 	played := func(c scorecard.Case) bool {
@@ -210,41 +169,40 @@ func playMissing(t *testing.T) {
 
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	began := time.Now()
-
-	for _, c := range scorecard.CostCases() {
-		if *kinds == "" && !played(c) {
-			check(scorecard.Append(*out, scorecard.Measure(t, c)))
-		}
-	}
 
 	queue := make(chan scorecard.Case)
 	var playing sync.WaitGroup
 	for range max(*workers, 1) {
 		playing.Go(func() {
 			for c := range queue {
-				t.Run(c.Name, func(t *testing.T) { playOne(t, c) })
+				t.Run(c.Name, func(t *testing.T) { playOne(t, file, c) })
 			}
 		})
 	}
 
-	for _, c := range slices.DeleteFunc(chosen(), played) {
-		if ctx.Err() != nil || *limit > 0 && time.Since(began) > *limit {
-			fmt.Fprintf(os.Stderr, "stopped before case %s; the same command continues there\n", c.Name)
-			break
+	for _, c := range slices.DeleteFunc(slices.Clone(cases), played) {
+		if c.Kind.IsCost() { // These come first, so nothing runs beside them.
+			check(scorecard.Append(file, scorecard.Measure(t, c)))
+		} else if ctx.Err() == nil {
+			queue <- c
 		}
-		queue <- c
 	}
 	close(queue)
 	playing.Wait()
+
+	if ctx.Err() != nil {
+		t.Fatal("stopped; the same command continues here")
+	}
 }
 
-func playOne(t *testing.T, c scorecard.Case) {
+func playOne(t *testing.T, file string, c scorecard.Case) {
 	result, err := scorecard.Judge(scorecard.Play(t, c))
 	if err != nil || t.Failed() {
 		t.Fatalf("%v: %v", c, err)
 	}
 
-	check(scorecard.Append(*out, result))
-	fmt.Fprintf(os.Stderr, "%3d messages in %v\n", result.Messages, c)
+	check(scorecard.Append(file, result))
+	if *verbose {
+		fmt.Fprintf(os.Stderr, "%3d messages in %v\n", result.Messages, c)
+	}
 }

@@ -1,4 +1,4 @@
-package scenario
+package pvesim
 
 import (
 	"slices"
@@ -15,7 +15,7 @@ const (
 	syncMessages = 3
 )
 
-// writes is what a node's ring does to its writes. They take no time unless a player calls Delivered.
+// writes is what a node's ring does to its writes.
 type writes struct {
 	delivered time.Time // pmxcfs has handled the node's messages from before then
 
@@ -38,39 +38,22 @@ func (m *messages) advance(delivered, now time.Time) bool {
 	return m.left > 0
 }
 
-// Delivered says that a node's Corosync has delivered what the node sent before a time. Call it before each Step.
-func (p *PVE) Delivered(node uint32, before time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	ring, w := p.node(node).ring, &p.node(node).writes
+// follow notes what the ring has delivered.
+func (w *writes) follow(ring Ring, now time.Time) {
 	if w.members != nil && len(ring.Members) > 1 && (ring.Joins != w.joins || !slices.Equal(ring.Members, w.members)) {
-		w.sync = messages{syncMessages, p.now}
+		w.sync = messages{syncMessages, now}
 	}
 	w.members, w.joins = ring.Members, ring.Joins
 
-	if !w.sync.advance(before, p.now) {
-		w.delivered = before
+	if !w.sync.advance(ring.Delivered, now) {
+		w.delivered = ring.Delivered
 	}
 }
 
 // awaits reports whether a node still waits for some of these messages. Without quorum a write fails at once.
-func (n *pveNode) awaits(m *messages, now time.Time) bool {
+func (n *node) awaits(m *messages, now time.Time) bool {
 	if n.writes.delivered.IsZero() || n.write() == fails {
 		m.left = 0
 	}
 	return m.advance(n.writes.delivered, now)
-}
-
-// Unrenewed returns how long the LRM or the CRM of a node has not renewed its open watchdog.
-func (p *PVE) Unrenewed(node uint32) (longest time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	for _, fed := range []time.Time{p.node(node).lrm.fed, p.node(node).crm.fed} {
-		if !fed.IsZero() {
-			longest = max(longest, p.now.Sub(fed))
-		}
-	}
-	return longest
 }

@@ -1,4 +1,4 @@
-package scenario
+package pvesim
 
 import (
 	"context"
@@ -13,33 +13,33 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 )
 
-// Host is one node of a PVE as its agent sees it: the root directory and the journal.
+// Host is one node of a Cluster as its agent sees it: the root directory and the journal.
 type Host struct {
-	pve   *PVE
-	id    uint32
-	files fstest.MapFS
-	made  time.Time // when files was made
+	cluster *Cluster
+	id      uint32
+	files   fstest.MapFS
+	made    time.Time // when files was made
 }
 
 // Host returns a node's files and journal.
-func (p *PVE) Host(node uint32) *Host { return &Host{pve: p, id: node} }
+func (c *Cluster) Host(node uint32) *Host { return &Host{cluster: c, id: node} }
 
 // Open opens a file. Below /etc/pve it waits while pmxcfs hangs.
 func (h *Host) Open(name string) (fs.File, error) {
-	p := h.pve
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	c := h.cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	n := p.node(h.id)
-	for strings.HasPrefix(name, "etc/pve/") && n.pmxcfs == blocked && !p.closed {
-		changed := p.changed
-		p.mu.Unlock()
+	n := c.node(h.id)
+	for strings.HasPrefix(name, "etc/pve/") && n.pmxcfs == blocked && !c.closed {
+		changed := c.changed
+		c.mu.Unlock()
 		<-changed
-		p.mu.Lock()
+		c.mu.Lock()
 	}
 
-	if h.files == nil || !h.made.Equal(p.now) {
-		h.files, h.made = p.files(n), p.now
+	if h.files == nil || !h.made.Equal(c.now) {
+		h.files, h.made = c.files(n), c.now
 	}
 	return h.files.Open(name)
 }
@@ -47,9 +47,9 @@ func (h *Host) Open(name string) (fs.File, error) {
 // Follow calls line for each line of the journal of this boot, until ctx ends.
 func (h *Host) Follow(ctx context.Context, _ time.Duration, line func(logs.Event), _ ...string) error {
 	for read := 0; ; {
-		h.pve.mu.Lock()
-		log, changed := h.pve.node(h.id).log, h.pve.changed
-		h.pve.mu.Unlock()
+		h.cluster.mu.Lock()
+		log, changed := h.cluster.node(h.id).log, h.cluster.changed
+		h.cluster.mu.Unlock()
 
 		for ; read < len(log); read++ {
 			line(log[read])
@@ -85,49 +85,49 @@ func bit(b bool) int {
 }
 
 // files returns the files of a node.
-func (p *PVE) files(n *pveNode) fstest.MapFS {
+func (c *Cluster) files(n *node) fstest.MapFS {
 	m := fstest.MapFS{
 		"etc/hostname": {Data: []byte(n.Name + "\n")}, "usr/share/perl5/PVE/pvecfg.pm": {},
-		"run": directory(p.now), "etc/pve": directory(p.now),
+		"run": directory(c.now), "etc/pve": directory(c.now),
 	}
 	if !n.mux.exited && !n.mux.disabled {
 		m["run/watchdog-mux.sock"] = &fstest.MapFile{ModTime: n.mux.started}
 	}
 	if n.armed() {
-		m["run/watchdog-mux.active"] = directory(p.now)
+		m["run/watchdog-mux.active"] = directory(c.now)
 	}
 	if n.pmxcfs == notRunning {
 		return m
 	}
 
 	m["etc/pve/local"] = &fstest.MapFile{Mode: 0o555}
-	if n.quorate || n.standalone {
+	if n.quorate || n.removed {
 		m["etc/pve/local"].Mode = 0o777
 	}
-	if n.standalone {
+	if n.removed {
 		m["etc/pve/.members"] = jsonFile(object{"nodename": n.Name})
 		return m
 	}
 
 	nodes := object{}
-	for _, o := range p.nodes {
+	for _, o := range c.nodes {
 		if !o.removed {
-			nodes[o.Name] = object{"id": o.ID, "online": bit(slices.Contains(n.online, o.ID)), "ip": ManagementAddr(o.ID).String()}
+			nodes[o.Name] = object{"id": o.ID, "online": bit(slices.Contains(n.online, o.ID)), "ip": o.Addr.String()}
 		}
 	}
-	m["etc/pve/.members"] = jsonFile(object{"nodename": n.Name, "cluster": object{"name": "scenario", "quorate": bit(n.quorate)}, "nodelist": nodes})
+	m["etc/pve/.members"] = jsonFile(object{"nodename": n.Name, "cluster": object{"name": c.name, "quorate": bit(n.quorate)}, "nodelist": nodes})
 
-	p.haFiles(m, &n.db)
-	p.guestFiles(m, n)
+	c.haFiles(m, &n.db)
+	c.guestFiles(m, n)
 	return m
 }
 
 // haFiles adds the status files and the locks.
-func (p *PVE) haFiles(m fstest.MapFS, db *database) {
+func (c *Cluster) haFiles(m fstest.MapFS, db *database) {
 	const locks = "etc/pve/priv/lock/"
 
 	nodes, services := object{}, object{}
-	for _, n := range p.nodes {
+	for _, n := range c.nodes {
 		nodes[n.Name] = db.nodes[n.ID].state
 
 		l := db.lrms[n.ID]
@@ -137,7 +137,7 @@ func (p *PVE) haFiles(m fstest.MapFS, db *database) {
 		}
 	}
 	for _, v := range db.services {
-		services[fmt.Sprint("vm:", v.vmid)] = object{"node": p.node(v.node).Name, "state": v.state}
+		services[fmt.Sprint("vm:", v.ID)] = object{"node": c.node(v.Node).Name, "state": v.state}
 	}
 
 	m["etc/pve/ha/manager_status"] = jsonFile(object{
@@ -149,25 +149,32 @@ func (p *PVE) haFiles(m fstest.MapFS, db *database) {
 }
 
 // guestFiles adds the list of guests and their status, which ages on nodes that are offline.
-func (p *PVE) guestFiles(m fstest.MapFS, n *pveNode) {
+func (c *Cluster) guestFiles(m fstest.MapFS, n *node) {
 	ids := object{}
 	var rrd strings.Builder
 
-	for _, g := range p.guests(&n.db) {
-		ids[fmt.Sprint(g.vmid)] = object{"node": p.node(g.node).Name, "type": "qemu", "version": 1}
-		m[fmt.Sprintf("etc/pve/nodes/%s/qemu-server/%d.conf", p.node(g.node).Name, g.vmid)] = &fstest.MapFile{Data: fmt.Appendf(nil, "name: guest%d\n", g.vmid)}
+	for _, g := range c.guests(&n.db) {
+		ids[fmt.Sprint(g.ID)] = object{"node": c.node(g.Node).Name, "type": "qemu", "version": 1}
+		m[fmt.Sprintf("etc/pve/nodes/%s/qemu-server/%d.conf", c.node(g.Node).Name, g.ID)] = &fstest.MapFile{Data: []byte(g.conf())}
 
-		at, status := p.now, "running"
-		if !slices.Contains(n.online, g.node) {
-			at = n.db.nodes[g.node].seen
+		at, status, online := c.now, "running", slices.Contains(n.online, g.Node)
+		if !online {
+			at = n.db.nodes[g.Node].seen
 		}
-		awaited := g.state != "" && p.node(g.node).awaitsLRM && p.node(g.node).on
-		if g.wanted() == "stopped" || awaited || !p.guestsStopped.IsZero() && at.After(p.guestsStopped) {
+		known := online && c.node(g.Node).on // Otherwise this is the last report of its node.
+		if g.Stopped || known && c.down[g.ID] || !c.guestsStopped.IsZero() && at.After(c.guestsStopped) {
 			status = "stopped"
 		}
-		fmt.Fprintf(&rrd, "pve-vm-9.0/%d:1:guest%[1]d:%s:0:%d:1\n", g.vmid, status, at.Unix())
+		fmt.Fprintf(&rrd, "pve-vm-9.0/%d:1:%s:%s:0:%d:1\n", g.ID, g.Name, status, at.Unix())
 	}
 
 	m["etc/pve/.vmlist"] = jsonFile(object{"ids": ids})
 	m["etc/pve/.rrd"] = &fstest.MapFile{Data: []byte(rrd.String())}
+}
+
+func (g guest) conf() string {
+	if g.Name == "" {
+		return "onboot: 1\n"
+	}
+	return "name: " + g.Name + "\n"
 }

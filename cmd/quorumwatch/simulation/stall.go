@@ -1,4 +1,4 @@
-package scorecard
+package simulation
 
 import (
 	"context"
@@ -10,12 +10,37 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 )
 
+// Pause stops the agent as SIGSTOP does. The kernel goes on receiving for it. Each call needs one of Continue.
+func (n *Node) Pause() {
+	n.gate.close()
+	n.Host.Stop()
+}
+
+// Continue undoes one Pause.
+func (n *Node) Continue() {
+	if n.gate.release() {
+		n.Host.Cont()
+	}
+}
+
+// Paused reports whether the agent stands still.
+func (n *Node) Paused() bool { return n.gate.closed() }
+
+// AwaitContinue waits while the agent stands still. A simulated receiver calls it.
+func (n *Node) AwaitContinue(ctx context.Context) { n.gate.pass(ctx) }
+
+// PauseCorosync stops the Corosync of the node for a while.
+func (n *Node) PauseCorosync(length time.Duration) {
+	n.daemon.stall(length, n.cluster.Conf().Timeouts().SchedulingPause())
+	n.cluster.Driver.Do(func(c *sim.Cluster) { c.Pause(n.ID, length) })
+}
+
 // noticedAfter is how long corosync/ctl usually takes to find that a daemon hangs: until its next reading, and then
 // that reading's deadline. The simulated daemon would say so at once.
 const noticedAfter = 5 * time.Second
 
-// daemon is what an agent sees of a simulated Corosync that may stand still.
-type daemon struct {
+// stallingDaemon is what an agent sees of a simulated Corosync that may stand still.
+type stallingDaemon struct {
 	*sim.Daemon
 	gate *gate
 
@@ -25,7 +50,7 @@ type daemon struct {
 }
 
 // stall notes that the daemon is about to stand still. It counts that itself if it lasts longer than threshold.
-func (d *daemon) stall(length, threshold time.Duration) {
+func (d *stallingDaemon) stall(length, threshold time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -38,7 +63,7 @@ func (d *daemon) stall(length, threshold time.Duration) {
 }
 
 // Status implements agent.Daemon.
-func (d *daemon) Status() corosync.Status {
+func (d *stallingDaemon) Status() corosync.Status {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -55,7 +80,7 @@ func (d *daemon) Status() corosync.Status {
 }
 
 // Changed implements agent.Daemon. The judge calls it before each step, so this is where it stands still with its host.
-func (d *daemon) Changed() <-chan struct{} {
+func (d *stallingDaemon) Changed() <-chan struct{} {
 	d.gate.pass(context.Background())
 	return d.Daemon.Changed()
 }
@@ -81,10 +106,17 @@ func (g *gate) release() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.holds--; g.holds == 0 {
+	if g.holds == 1 {
 		close(g.opened)
 	}
+	g.holds = max(g.holds-1, 0)
 	return g.holds == 0
+}
+
+// open undoes every close.
+func (g *gate) open() {
+	for !g.release() {
+	}
 }
 
 func (g *gate) closed() bool {

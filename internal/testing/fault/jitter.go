@@ -1,4 +1,4 @@
-package scorecard
+package fault
 
 import (
 	"math"
@@ -35,7 +35,7 @@ type jitterStep struct {
 func (f *Fault) drawJitter(rng *rand.Rand) (j jitter) {
 	var arrived time.Duration
 	for at := f.From; at < f.Until; at += f.Step {
-		delay := scaled(f.Wait, f.size(at)*f.Spread.draw(rng))
+		delay := Scaled(f.Wait, f.Size(at)*f.Spread.draw(rng))
 		j = append(j, jitterStep{delay, arrived})
 		arrived = max(arrived, at+f.Step+delay)
 	}

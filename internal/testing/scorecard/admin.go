@@ -1,0 +1,78 @@
+package scorecard
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+)
+
+// This file has what an administrator does during a case.
+
+func cureIn(r *checker.Report) []string {
+	if cure := r.Standing.Instruction.Cure; cure != nil {
+		return cure.Set
+	}
+
+	for k := range r.Incidents {
+		if cure := r.Incidents[k].Instruction.Cure; cure != nil {
+			return cure.Set
+		}
+	}
+	return nil
+}
+
+// applyCure edits corosync.conf as an agent has proposed, and reloads it.
+func (p *recorder) applyCure() {
+	if p.record.Cure == nil {
+		p.record.tell(p.Now(), "admin    finds no setting to apply")
+		return
+	}
+
+	cured, err := withCure(p.c, p.record.Cure)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+
+	p.record.tell(p.Now(), "admin    applies %v", p.record.Cure)
+	if err := p.Reload(string(cured.Text)); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// readDeadline plans the repair for the latest deadline that any agent gives, because each of them must hold.
+func (p *recorder) readDeadline() {
+	p.record.Deadline = NoDeadline
+
+	var latest time.Duration
+	for _, s := range p.seen {
+		if i := s.report.Standing.Instruction; i.Deadline != nil && len(i.Saves) > 0 {
+			p.record.Deadline = NoTimeLeft
+			latest = max(latest, s.report.At.Sub(p.Start)+i.Deadline.Duration())
+		}
+	}
+
+	if latest >= p.Now()+time.Second {
+		p.record.Deadline = Held
+		p.At(latest, p.repair)
+	}
+	p.record.tell(p.Now(), "admin    reads the deadline: %.1f", latest.Seconds())
+}
+
+func (p *recorder) repair() {
+	p.record.tell(p.Now(), "admin    repairs the network")
+	p.record.quorum.changeAt(p.Now())
+
+	p.Repair()
+}
+
+// takeEmergencyStep pastes the commands of the newest message that has them.
+func (p *recorder) takeEmergencyStep() {
+	for _, m := range slices.Backward(p.sent()) {
+		if p.Paste(m.Text, allNodes(p.c.Cluster)...) {
+			p.record.tell(p.Now(), "admin    takes the emergency step")
+			return
+		}
+	}
+	p.t.Errorf("%s: no message has the emergency step after %v", p.c.Name, p.Now())
+}
