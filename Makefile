@@ -35,19 +35,20 @@ lab: not-on-a-node build ## five real Corosync nodes with a degraded link, in ne
 	bin/quorumlab up $(SPEC)
 test: deps ## the quick tests (-short), and a real Corosync where root and apt allow it: minutes
 	@$(TEST) test
-long: deps ## after make test, what that has left out: the long tests, compatibility, the race detector on each task
+long: deps ## after make test, what that has left out: named cases, stored files, and one cut on real Corosync
 	@$(TEST) long
 gate: lint test long ## what every change has to pass
-nightly: deps ## all tests, the whole machine and fuzzing: hours (PART=packages, agents, daemons, courses, models, machine, race, fuzz or ./probe/...)
-	@$(if $(if $(PART),$(filter %machine %...,$(PART)),all),.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring)
+nightly: deps ## series, the scorecard, real courses, the race detector and fuzzing: an hour (PART=agents, packages, pure, scorecard, seeds, race, fuzz, daemons, courses, compatibility or ./probe/...)
 	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
+full: deps ## before a release or after a change of a model: the night with whole series, the calibrations and a machine in QEMU; many hours (PART= as above, or machine)
+	@$(if $(if $(PART),$(filter %machine %...,$(PART)),all),.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring)
+	@NIGHTLY=$${NIGHTLY:-full} $(TEST) full $(PART)
 race: not-on-a-node ## all quick tests with the race detector, in random order (part of nightly; needs gcc)
 	@$(TEST) race
-scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates: ten minutes on two cores (CASES=1000: 90; SEED=, KIND=; KIND=worsening: lines that get worse; KIND=outage; CASE=17: one story)
+scorecard: not-on-a-node ## what people are told about generated faults, beside the stored rates (KIND=faults, outage, worsening or some kinds; SEED=, CASES=; CASE=17: one story; STORE=1: keep these results)
 	@mkdir -p bin
 	@$(SAME) $(GO) build -o bin/scorecard ./internal/testing/scorecard/run
-	bin/scorecard $(if $(CASE),-case $(CASE),-cases $(or $(CASES),$(if $(filter worsening-long,$(KIND)),2,$(if $(filter worsening% outage%,$(KIND)),36,120))) -seed $(or $(SEED),1) -kind '$(KIND)' -j $$(nproc) \
-	  -out bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8).jsonl -against internal/testing/scorecard/testdata/$(or $(findstring worsening,$(KIND)),$(findstring outage,$(KIND)),stored).jsonl)
+	bin/scorecard $(FLAGS) $(if $(CASE),-case $(CASE),-cases $(or $(CASES),0) -seed $(or $(SEED),1) -kind '$(KIND)' $(if $(STORE),-store) -j $$(nproc) -dir bin/scorecard-$$(sha256sum bin/scorecard | cut -c1-8))
 playback: not-on-a-node ## play a user's file to this build, beside what was recorded (FILE=wrong.json; FLAGS='-texts -seed 2 -receiver 2')
 	@$(SAME) $(GO) run ./internal/testing/playback/run $(FLAGS) '$(FILE)'
 deps: ## install what the tests need (root, apt), or print what will be skipped
@@ -65,8 +66,8 @@ compat: not-on-a-node ## compare the working tree with the last release, and ope
 	@NIGHTLY=on $(TEST) -count=1 -timeout 20m ./internal/testing/compat
 add-release: not-on-a-node ## record the last commit as a release that later commits must stay compatible with (root; NAME=v1.2.3)
 	$(GO) test -tags byhand -count=1 -timeout 20m -run TestAddRelease ./internal/testing/compat -add '$(or $(NAME),$(error name the release: NAME=v1.2.3))'
-fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s)
-	@$(SAME) GO=$(GO) .ci/fuzz $(FUZZTIME)
+fuzz: not-on-a-node ## every fuzz target for FUZZTIME (10s); with TURNS=3, today's third of them
+	@$(SAME) GO=$(GO) .ci/fuzz $(FUZZTIME) $(TURNS)
 bench: not-on-a-node ## all benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 compare: ## CPU time per probe of the agent, fping, irtt and smokeping_prober, at the same rate
@@ -108,4 +109,4 @@ release: ## what a release publishes, in dist/release: Debian packages, archives
 clean: ## remove what was built
 	rm -rf bin dist
 .NOTPARALLEL:
-.PHONY: help build run lab test long gate nightly scorecard playback race deps not-on-a-node lint vulncheck compat add-release fuzz bench compare deb install picture release clean
+.PHONY: help build run lab test long gate nightly full scorecard playback race deps not-on-a-node lint vulncheck compat add-release fuzz bench compare deb install picture release clean

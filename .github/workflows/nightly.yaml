@@ -7,11 +7,7 @@ jobs:
   tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [packages, agents, daemons, courses, models, machine, race, fuzz]
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: {fetch-depth: 0} # the tests build earlier releases from the history
-      - run: sudo env "PATH=$PATH" CI=true make nightly PART=${{ matrix.part }} # real Corosync daemons need root
+      - run: sudo env "PATH=$PATH" CI=true make nightly # real Corosync daemons need root

@@ -5,16 +5,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // event is one line of go test -json: see go doc test2json.
-type event struct{ Action, Package, Test, Output, Key string }
+type event struct {
+	Action, Package, Test, Output, Key string
+	Elapsed                            float64
+}
 
 // testName is a test or subtest of a package.
 type testName struct{ pkg, name string }
+
+func (t testName) String() string { return t.name + " of " + strings.TrimPrefix(t.pkg, module+"/") }
 
 // top returns the test to which a subtest belongs.
 func (t testName) top() testName {
@@ -25,20 +32,24 @@ func (t testName) top() testName {
 // reader follows the events of one go test.
 type reader struct {
 	tally
-	out      io.Writer
-	running  map[testName]string   // the output so far
-	failures map[testName][]string // the output of failed subtests, by their running test
-	faulty   map[string]bool       // packages with a failed test
+	out        io.Writer
+	informs    bool                  // as in a stage
+	ofSubtests map[testName]float64  // the sum of their seconds
+	running    map[testName]string   // the output so far
+	failures   map[testName][]string // the output of failed subtests, by their running test
+	faulty     map[string]bool       // packages with a failed test
 }
 
 // readEvents counts the results of one go test, and prints the output of its failed tests.
-func readEvents(events io.Reader, out io.Writer) tally {
+func readEvents(events io.Reader, out io.Writer, informs bool) tally {
 	r := reader{
-		tally:    tally{skipped: map[string][]testName{}, passedIn: map[testName]int{}},
-		out:      out,
-		running:  map[testName]string{},
-		failures: map[testName][]string{},
-		faulty:   map[string]bool{},
+		tally:      tally{skipped: map[string][]testName{}, passedIn: map[testName]int{}},
+		out:        out,
+		informs:    informs,
+		ofSubtests: map[testName]float64{},
+		running:    map[testName]string{},
+		failures:   map[testName][]string{},
+		faulty:     map[string]bool{},
 	}
 
 	lines := bufio.NewReader(events)
@@ -64,6 +75,9 @@ func readEvents(events io.Reader, out io.Writer) tally {
 func (r *reader) packageEvent(e event) {
 	switch e.Action {
 	case "output", "build-output":
+		if strings.HasSuffix(e.Output, "\t(cached)\n") {
+			r.timed = slices.DeleteFunc(r.timed, func(t timedTest) bool { return t.pkg == e.Package })
+		}
 		if e.Output != "PASS\n" && !strings.Contains(e.Output, "[no test files]") {
 			fmt.Fprint(r.out, e.Output)
 		}
@@ -97,21 +111,32 @@ func (r *reader) testEvent(e event) {
 	case "pass":
 		r.passed++
 		r.passedIn[test.top()]++
-		if test == test.top() {
-			r.tops = append(r.tops, test)
-		}
+		r.addTime(test, e.Elapsed)
 	case "skip":
 		reason := skipReason(r.running[test])
 		r.skipped[reason] = append(r.skipped[reason], test)
-		if reason != tier.NightlyNote {
+		if reason != tier.NightlyNote && reason != tier.FullNote {
 			r.partial = append(r.partial, test.top())
 		}
 	case "fail":
 		r.fail(test)
+		r.addTime(test, e.Elapsed)
 	default:
 		return
 	}
 	delete(r.running, test)
+}
+
+// addTime notes how long a test took. Its own time lacks that of its parallel subtests.
+func (r *reader) addTime(test testName, seconds float64) {
+	seconds = max(seconds, r.ofSubtests[test])
+	delete(r.ofSubtests, test)
+
+	if test == test.top() {
+		r.timed = append(r.timed, timedTest{test, seconds})
+	} else {
+		r.ofSubtests[testName{test.pkg, path.Dir(test.name)}] += seconds
+	}
 }
 
 // fail prints the output of a failed test. Subtests count when their test has ended.
@@ -125,9 +150,12 @@ func (r *reader) fail(test testName) {
 		return
 	}
 
-	if stallMayExplain(strings.Join(r.failures[top], "")) {
+	switch output := strings.Join(r.failures[top], ""); {
+	case r.informs && !crashed(output) && !strings.Contains(output, tier.FalseNote):
+		r.newCases = append(r.newCases, top.String()+" fails")
+	case stallMayExplain(output):
 		r.disturbed = append(r.disturbed, top)
-	} else {
+	default:
 		r.failed += len(r.failures[top])
 	}
 	delete(r.failures, top)
@@ -135,7 +163,11 @@ func (r *reader) fail(test testName) {
 
 // stallMayExplain reports whether the output of a failed test leaves its result in doubt. No stall excuses a race or a panic.
 func stallMayExplain(output string) bool {
-	return strings.Contains(output, tier.StallNote) && !strings.Contains(output, "DATA RACE") && !strings.Contains(output, "panic: ")
+	return strings.Contains(output, tier.StallNote) && !crashed(output)
+}
+
+func crashed(output string) bool {
+	return strings.Contains(output, "DATA RACE") || strings.Contains(output, "panic: ")
 }
 
 // skipReason returns the text of t.Skip from a test's output, "    file_test.go:12: text", or that of a script, "> [!lab] skip 'text'".

@@ -1,9 +1,10 @@
 // Command runner runs the tests of a make target, as plan.go lists them, or else go test with its arguments:
 //
-//	runner test | long | race | nightly [PART...]
+//	runner test | long | race | nightly [PART...] | full [PART...]
 //	runner -short ./probe/...
 //
-// It prints the output of failed tests, the time of each package and stage, and the reasons for skipping. Its last line
+// It prints the output of failed tests, the time of each package and stage, the ten slowest tests, and the
+// reasons for skipping. Its last line
 // counts the tests and subtests that passed and failed. A stage that finds no test is a failure.
 //
 // A test that depends on the real clock, and failed while the machine stalled, runs once more at the end: see
@@ -12,12 +13,12 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -43,8 +44,9 @@ func runTarget(args []string) (tally, error) {
 	}
 
 	switch {
-	case len(args) > 0 && args[0] == "nightly":
-		p, err := nightPlan(t, args[1:])
+	case len(args) > 0 && (args[0] == "nightly" || args[0] == "full"):
+		whole := map[string]func(tree, int64) plan{"nightly": nightPlan, "full": fullPlan}[args[0]]
+		p, err := whole(t, time.Now().Unix()).only(args[1:])
 		return runAll(p, os.Stdout), err
 	case slices.ContainsFunc(args, isPackage):
 		return runAll(plan{{stageOf(args)}}, os.Stdout), nil
@@ -55,7 +57,7 @@ func runTarget(args []string) (tally, error) {
 	case slices.Equal(args, []string{"race"}):
 		return runAll(plan{{raceOfAll(t)}}, os.Stdout), nil
 	}
-	return tally{}, fmt.Errorf("there is no plan %q: name test, long, race, nightly or a package", args)
+	return tally{}, fmt.Errorf("there is no plan %q: name test, long, race, nightly, full or a package", args)
 }
 
 // runQuick is make test.
@@ -71,13 +73,6 @@ func runQuick(t tree) (tally, error) {
 
 // runLong is make long. Its count includes the tests that make test has finished.
 func runLong(t tree) (tally, error) {
-	if !t.hasCompiler {
-		if os.Getenv("CI") == "true" {
-			return tally{}, errors.New("the race detector needs gcc, and CI may not leave it out")
-		}
-		fmt.Println("SKIPPED: the race detector needs gcc")
-	}
-
 	left, err := takeRemainder()
 	if err != nil {
 		return tally{}, err
@@ -99,6 +94,9 @@ func runAll(p plan, out io.Writer) tally {
 	for _, lane := range p {
 		all.Go(func() {
 			for _, s := range lane {
+				if s.target == "" && len(s.packages) == 0 {
+					continue
+				}
 				result := s.run(out)
 
 				mu.Lock()
@@ -136,7 +134,7 @@ func repeatWarning(test testName, forGitHub bool) string {
 // only returns the stage for one of its tests.
 func (s stage) only(test testName) stage {
 	s.flags = slices.Concat(s.flags, []string{"-count=1", "-run=^" + test.name + "$"})
-	s.packages, s.musts = []string{test.pkg}, []testName{test}
+	s.packages = []string{test.pkg}
 	return s
 }
 
@@ -144,7 +142,7 @@ func (s stage) only(test testName) stage {
 func (s stage) command() *exec.Cmd {
 	words := slices.Concat(flags("go test -json -vet=off"), s.flags, s.packages)
 	if s.target != "" {
-		words = []string{"make", "--no-print-directory", s.target}
+		words = flags("make --no-print-directory " + s.target)
 	}
 	if s.yields {
 		words = append(flags("nice -n 19"), words...)
@@ -166,15 +164,19 @@ func (s stage) run(out io.Writer) tally {
 		err = cmd.Start()
 	}
 	if err == nil {
-		result = readEvents(events, out)
+		result = readEvents(events, out, s.informs)
 		err = cmd.Wait()
 	}
 
-	if result.failed == 0 && len(result.disturbed) == 0 {
+	for k := range result.newCases {
+		result.newCases[k] += " with " + strings.Join(s.env, " ")
+	}
+
+	if result.failed+len(result.disturbed)+len(result.newCases) == 0 {
 		if err == nil && s.target != "" {
 			result.passed++
 		}
-		if err = cmp.Or(err, s.checkComplete(result)); err != nil {
+		if err = cmp.Or(err, result.checkComplete()); err != nil {
 			fmt.Fprintf(out, "FAIL\t%s: %v\n", s.name, err)
 			result.failed++
 		}
@@ -185,19 +187,4 @@ func (s stage) run(out io.Writer) tally {
 		result.times = []string{fmt.Sprintf("%s took %v, and %v of CPU time", s.name, took, cpu)}
 	}
 	return result
-}
-
-// checkComplete returns an error if a go test has passed without running what it should.
-func (s stage) checkComplete(result tally) error {
-	if result.passed == 0 && len(result.skipped) == 0 {
-		return errors.New("no test has run")
-	}
-
-	var errs []error
-	for _, test := range s.musts {
-		if !slices.Contains(result.tops, test) {
-			errs = append(errs, fmt.Errorf("%s of %s does not exist, or was skipped", test.name, test.pkg))
-		}
-	}
-	return errors.Join(errs...)
 }

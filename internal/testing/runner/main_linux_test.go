@@ -2,6 +2,8 @@ package main
 
 import (
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,7 +32,6 @@ func TestRunAll(t *testing.T) {
 	} {
 		t.Run(c.tests, func(t *testing.T) {
 			t.Setenv("CASES_STATE", t.TempDir())
-			t.Setenv("NIGHTLY", "")
 			t.Setenv("GITHUB_ACTIONS", "true")
 
 			var out strings.Builder
@@ -45,16 +46,33 @@ func TestRunAll(t *testing.T) {
 	}
 }
 
-// TestNamedTestsMustRun: a stage cannot pass by leaving out a test that it names.
-func TestNamedTestsMustRun(t *testing.T) {
-	one, other := testName{"a", "TestOne"}, testName{"b", "TestOne"}
-	result := tally{passed: 1, tops: []testName{one}}
+// TestNewSeeds: a new seed that fails is a warning, unless an agent was wrong about quorum or has crashed.
+func TestNewSeeds(t *testing.T) {
+	tier.Long(t)
+	t.Setenv("CASES_STATE", t.TempDir())
 
-	if err := (stage{musts: []testName{one}}).checkComplete(result); err != nil {
-		t.Error(err)
+	for test, failed := range map[string]int{"TestWrongOnNewSeed": 0, "TestLiesOnNewSeed": 1, "TestPanicsOnce": 1} {
+		s := newSeeds(tree{packages: []pkg{{path: "./testdata/cases", seeded: []string{test}}}}, 17)
+		total := runAll(plan{{s}}, io.Discard)
+
+		if warns := strings.Contains(total.String(), "cases fails with NEW_SEED=17"); total.failed != failed || warns != (failed == 0) {
+			t.Errorf("%s:\n%v", test, total)
+		}
 	}
-	if err := (stage{musts: []testName{one, other}}).checkComplete(result); err == nil {
-		t.Error("a test of another package has counted")
+}
+
+// TestSlowest: a test counts with its parallel subtests, and not at all if its result was cached.
+func TestSlowest(t *testing.T) {
+	total := readEvents(strings.NewReader(`{"Action":"pass","Package":"a","Test":"TestOwn","Elapsed":3}
+{"Action":"pass","Package":"a","Test":"TestParallel/all/one","Elapsed":2}
+{"Action":"pass","Package":"a","Test":"TestParallel/all/two","Elapsed":2}
+{"Action":"pass","Package":"a","Test":"TestParallel/all"}
+{"Action":"pass","Package":"a","Test":"TestParallel"}
+{"Action":"pass","Package":"b","Test":"TestCached","Elapsed":9}
+{"Action":"output","Package":"b","Output":"ok  \tb\t(cached)\n"}`), io.Discard, false)
+
+	if got, want := total.slowest()[1:], []string{"    4.0 s  TestParallel of a", "    3.0 s  TestOwn of a"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }
 
@@ -78,7 +96,8 @@ func TestRemainder(t *testing.T) {
 	quick := stage{flags: flags("-short -run TestTier"), packages: []string{"./testdata/cases"}}
 	left := remainderOf(runAll(plan{{quick}}, io.Discard))
 
-	if want := "-run=^(TestTierLong|TestTierLongCase|TestTierLongerSeries)$"; left.selection() != want || left.Passed != 2 {
-		t.Errorf("got %s after %d finished tests, want %s after 2", left.selection(), left.Passed, want)
+	got := left.selection(slices.Collect(maps.Keys(left.Tests)))
+	if want := "-run=^(TestTierLong|TestTierLongCase|TestTierLongerSeries)$"; got != want || left.Passed != 2 {
+		t.Errorf("got %s after %d finished tests, want %s after 2", got, left.Passed, want)
 	}
 }

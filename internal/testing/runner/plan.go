@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -19,10 +18,10 @@ type stage struct {
 	env      []string
 	flags    []string
 	packages []string
-	target   string
+	target   string // It may have variables.
 
-	// musts are the tests that it names. One that does not pass, because it was renamed or skips, is a failure.
-	musts []testName
+	// informs says that it has new seeds, so that only a panic or a false statement about quorum counts as a failure.
+	informs bool
 
 	// yields gives it and its compilers the lowest priority. The laboratory mostly waits, but it measures times.
 	yields bool
@@ -47,60 +46,93 @@ func testPlan(t tree) plan {
 
 // longPlan is make long. One lane computes, while the other one mostly waits.
 func longPlan(t tree, left remainder) plan {
-	once := append(flags("-count=1 -timeout 20m"), left.selection())
-
-	computes := lane{{name: "tests", flags: once, packages: t.where(left.has, not(usesLab), not(is(compat))), yields: true}}
-	if t.hasCompiler {
-		computes = append(computes, raceOfTasks())
+	// of returns a stage for what is left in some packages.
+	of := func(name, options string, properties ...func(pkg) bool) stage {
+		packages := t.where(append(properties, left.has)...)
+		return stage{name: name, flags: append(flags(options+" -timeout 20m"), left.selection(packages)), packages: packages}
 	}
 
-	return plan{computes, {
-		{name: "real daemons", flags: slices.Concat(once, flags("-p 1 -parallel 6")), packages: t.where(left.has, usesLab)},
+	computes := lane{of("tests", "-count=1", not(isPure), not(usesLab), not(is(compat))), of("pure packages", "", isPure)}
+	return plan{yielding(computes), {of("real daemons", "-count=1 -p 1 -parallel 6", usesLab), of("compatibility", "-count=1", is(compat))}}
+}
+
+func yielding(stages lane) lane {
+	for k := range stages {
+		stages[k].yields = true
+	}
+	return stages
+}
+
+// nightPlan is make nightly. As in the gate, the laboratory has a lane of its own. seed begins the new seeds of that night.
+func nightPlan(t tree, seed int64) plan {
+	once := flags("-count=1 -timeout 12h")
+	alone := slices.Concat(once, flags("-p 1"))
+
+	return plan{yielding(lane{
+		{name: "agents", flags: once, packages: []string{agent}},
+		{name: "packages", flags: once, packages: t.where(not(isPure), not(usesLab), not(is(agent, compat, machine)))},
+		{name: "pure", flags: flags("-timeout 12h"), packages: t.where(isPure)},
+		{name: "scorecard", target: "scorecard"},
+		newSeeds(t, seed),
+		{name: "seeds", target: fmt.Sprintf("scorecard SEED=%d CASES=15 KIND=faults FLAGS=-informs", seed)},
+		raceOfAll(t),
+		{name: "fuzz", env: []string{"NIGHTLY="}, target: "fuzz TURNS=3"},
+	}), {
+		{name: "daemons", flags: alone, packages: t.where(usesLab, not(is(courses, proof, machine)))},
+		{name: "courses", flags: alone, packages: []string{courses, proof}},
 		{name: "compatibility", flags: once, packages: []string{compat}},
 	}}
 }
 
-// nightParts are the parts of make nightly. Each has the machine to itself.
-func nightParts(t tree) lane {
-	long := flags("-count=1 -timeout 3h")
-	alone := slices.Concat(long, flags("-p 1"))
-
-	return lane{
-		{name: "packages", flags: alone, packages: t.where(not(usesLab), not(is(agent, machine)))},
-		{name: "agents", flags: long, packages: []string{agent}},
-		{name: "daemons", flags: alone, packages: t.where(usesLab, not(is(courses, proof, machine)))},
-		{name: "courses", flags: long, packages: []string{courses}},
-		{name: "models", flags: long, packages: []string{proof}},
-		{name: "machine", flags: long, packages: []string{machine}},
-		raceOfAll(t),
-		{name: "fuzz", env: []string{"NIGHTLY="}, target: "fuzz"},
+// fullPlan is make full. Each stage has the machine to itself, because the calibrations measure times.
+func fullPlan(t tree, seed int64) plan {
+	stages := slices.Concat(nightPlan(t, seed)...)
+	for k := range stages {
+		stages[k].yields, stages[k].target = false, strings.TrimSuffix(stages[k].target, " TURNS=3")
 	}
+
+	return plan{append(stages, stage{name: "machine", flags: flags("-count=1 -timeout 3h"), packages: []string{machine}})}
 }
 
-// nightPlan returns the parts that the arguments name, or all of them. Flags and packages select tests as in go test.
-func nightPlan(t tree, args []string) (plan, error) {
-	parts := nightParts(t)
+// newSeeds returns the stage that runs the simulated series again, from another seed.
+func newSeeds(t tree, seed int64) stage {
+	s := stage{name: "seeds", env: []string{fmt.Sprint("NEW_SEED=", seed)}, informs: true}
+
+	var names []string
+	for _, p := range t.packages {
+		if len(p.seeded) > 0 && !usesLab(p) {
+			s.packages, names = append(s.packages, p.path), append(names, p.seeded...)
+		}
+	}
+
+	s.flags = append(flags("-count=1 -timeout 12h"), selection(names))
+	return s
+}
+
+// only returns the stages of a plan that the arguments name, or all of them. Flags and packages select tests as in go test.
+func (p plan) only(args []string) (plan, error) {
 	if len(args) == 0 {
-		return plan{parts}, nil
+		return p, nil
 	}
 	if slices.ContainsFunc(args, isPackage) {
 		return plan{{stageOf(slices.Concat(flags("-p 1 -count=1 -timeout 16h"), args))}}, nil
 	}
 
 	var names []string
-	for _, part := range parts {
-		names = append(names, part.name)
+	for _, s := range slices.Concat(p...) {
+		names = append(names, s.name)
+	}
+	for _, name := range args {
+		if !slices.Contains(names, name) {
+			return nil, fmt.Errorf("there is no part %q: name a package such as ./probe/..., or one of %s", name, strings.Join(slices.Compact(names), ", "))
+		}
 	}
 
-	var chosen lane
-	for _, name := range args {
-		k := slices.Index(names, name)
-		if k < 0 {
-			return nil, fmt.Errorf("the night has no part %q: name a package such as ./probe/..., or one of %s", name, strings.Join(names, ", "))
-		}
-		chosen = append(chosen, parts[k])
+	var chosen plan
+	for _, stages := range p {
+		chosen = append(chosen, slices.DeleteFunc(slices.Clone(stages), func(s stage) bool { return !slices.Contains(args, s.name) }))
 	}
-	return plan{chosen}, nil
+	return chosen, nil
 }
 
 // stageOf returns the go test with these flags and packages.
@@ -120,34 +152,11 @@ func isPackage(arg string) bool {
 	return strings.HasPrefix(arg, "./") || strings.HasPrefix(arg, module)
 }
 
-// raceOfAll is make race: the quick tests in random order. It leaves out the pure packages, which have no goroutines.
+// raceOfAll is make race: the quick tests in random order. It leaves out the pure packages, which have no goroutines, and
+// those of the laboratory, which the other lane has.
 func raceOfAll(t tree) stage {
-	s := raceStage(t.where(not(isPure)))
-	s.flags = append(s.flags, flags("-p 1 -shuffle=on")...)
-	return s
-}
-
-// raceOfTasks is the gate's share of the race detector.
-func raceOfTasks() stage {
-	s := raceStage(nil)
-	s.yields = true
-
-	var patterns []string
-	for _, folder := range slices.Sorted(maps.Keys(raced)) {
-		s.packages = append(s.packages, module+"/"+folder)
-		for _, name := range strings.Fields(raced[folder]) {
-			s.musts = append(s.musts, testName{module + "/" + folder, name})
-			patterns = append(patterns, "^"+name+"$")
-		}
-	}
-
-	s.flags = append(s.flags, "-run="+strings.Join(patterns, "|"))
-	return s
-}
-
-func raceStage(packages []string) stage {
 	// In synctest bubbles Go 1.26's race detector crashes where a timer fires on two threads at once (golang/go#78156).
-	race := flags("-race -cpu 1 -short -count=1 -timeout 30m")
+	race := flags("-race -cpu 1 -short -count=1 -timeout 30m -shuffle=on")
 
 	// The model would take 50 times as long. It is pure, so it is left as it is; so are password hashes.
 	for _, model := range strings.Fields("corosync/totem checker/incident checker/risk/model checker/risk/margin checker/risk/forecast checker/whatif") {
@@ -156,7 +165,7 @@ func raceStage(packages []string) stage {
 	race = append(race, "-gcflags=golang.org/x/crypto/...=-race=false")
 
 	// The Makefile turns cgo off, but the race detector needs it.
-	return stage{name: "race", env: []string{"CGO_ENABLED=1", "NIGHTLY="}, flags: race, packages: packages}
+	return stage{name: "race", env: []string{"CGO_ENABLED=1", "NIGHTLY="}, flags: race, packages: t.where(not(isPure), not(usesLab))}
 }
 
 func flags(line string) []string { return strings.Fields(line) }

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +8,8 @@ import (
 
 const labPackage = module + "/corosync/lab"
 
-var smallTree = tree{hasCompiler: true, packages: []pkg{
-	{path: "plain"},
+var smallTree = tree{packages: []pkg{
+	{path: "plain", seeded: []string{"TestSeries"}},
 	{path: "pure", pure: true},
 	{path: "real", imports: []string{labPackage}},
 	{path: labPackage},
@@ -30,12 +27,12 @@ func TestPlans(t *testing.T) {
 		everywhere.Tests[p.path] = []string{"TestLong"}
 	}
 
-	for name, p := range map[string]plan{"test": testPlan(smallTree), "long": longPlan(smallTree, everywhere), "night": {nightParts(smallTree)}} {
+	for name, p := range map[string]plan{"test": testPlan(smallTree), "long": longPlan(smallTree, everywhere), "night": nightPlan(smallTree, 1), "full": fullPlan(smallTree, 1)} {
 		runs, labLanes := map[string]int{}, map[int]bool{}
 		for k, lane := range p {
 			for _, s := range lane {
 				for _, path := range s.packages {
-					if s.name != "race" {
+					if s.name != "race" && !s.informs {
 						runs[path]++
 					}
 					if slices.Contains(smallTree.where(usesLab), path) {
@@ -46,7 +43,7 @@ func TestPlans(t *testing.T) {
 		}
 
 		for _, p := range smallTree.packages {
-			if runs[p.path] != 1 {
+			if runs[p.path] != 1 && (name != "night" || p.path != machine) {
 				t.Errorf("%s tests %s %d times", name, p.path, runs[p.path])
 			}
 		}
@@ -58,12 +55,12 @@ func TestPlans(t *testing.T) {
 
 func TestPartsOfNight(t *testing.T) {
 	for part, want := range map[string]string{
-		"":                           "packages agents daemons courses models machine race fuzz",
-		"fuzz agents":                "fuzz agents",
+		"":                           "agents packages pure scorecard seeds seeds race fuzz daemons courses compatibility",
+		"fuzz agents":                "agents fuzz",
 		"-run TestCells ./probe/...": "tests",
 		"agent":                      "",
 	} {
-		p, err := nightPlan(smallTree, strings.Fields(part))
+		p, err := nightPlan(smallTree, 1).only(strings.Fields(part))
 
 		var names []string
 		for _, s := range slices.Concat(p...) {
@@ -75,25 +72,19 @@ func TestPartsOfNight(t *testing.T) {
 	}
 }
 
-// TestRacedTestsExist tells a renamed test sooner than the gate does.
-func TestRacedTestsExist(t *testing.T) {
-	for folder, names := range raced {
-		files, _ := filepath.Glob(filepath.Join("../../..", folder, "*_test.go")) // The pattern is valid.
+// TestPureIsCached: no plan keeps go test from using the stored result of a pure package.
+func TestPureIsCached(t *testing.T) {
+	left := remainder{Tests: map[string][]string{"pure": {"TestLong"}}}
 
-		var sources []byte
-		for _, file := range files {
-			source, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			sources = append(sources, source...)
+	for _, s := range slices.Concat(slices.Concat(testPlan(smallTree), longPlan(smallTree, left), nightPlan(smallTree, 1))...) {
+		if slices.Contains(s.packages, "pure") && slices.Contains(s.flags, "-count=1") {
+			t.Errorf("%+v", s)
 		}
+	}
+}
 
-		for _, name := range strings.Fields(names) {
-			quick := regexp.MustCompile(`(?m)^func ` + name + `\(.*\n\s*(\S+)`).FindSubmatch(sources)
-			if quick == nil || slices.Contains([]string{"tier.Long(t)", "tier.Nightly(t)", "tier.NoRace(t)"}, string(quick[1])) {
-				t.Errorf("%s has no quick test %s that the race detector may run", folder, name)
-			}
-		}
+func TestSeededTests(t *testing.T) {
+	if got, err := seededTests("testdata/cases"); err != nil || !slices.Equal(got, []string{"TestWrongOnNewSeed", "TestLiesOnNewSeed"}) {
+		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,12 +34,18 @@ func remainderOf(quick tally) remainder {
 
 func (r remainder) has(p pkg) bool { return len(r.Tests[p.path]) > 0 }
 
-// selection returns the flag of go test for these tests. It also selects a test of the same name in another package.
-func (r remainder) selection() string {
-	names := slices.Concat(slices.Collect(maps.Values(r.Tests))...)
-	slices.Sort(names)
+// selection returns the flag of go test for what is left in some packages.
+func (r remainder) selection(packages []string) string {
+	var names []string
+	for _, path := range packages {
+		names = append(names, r.Tests[path]...)
+	}
+	return selection(names)
+}
 
-	return "-run=^(" + strings.Join(slices.Compact(names), "|") + ")$"
+// selection returns the flag of go test for some tests. It also selects a test of the same name in another package.
+func selection(names []string) string {
+	return "-run=^(" + strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), "|") + ")$"
 }
 
 func (r remainder) save() error {

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -13,10 +16,9 @@ const (
 	pureList = "internal/testing/arch/testdata/pure.txt"
 )
 
-// tree is what the plans need to know about the module and the machine.
+// tree is what the plans need to know about the module.
 type tree struct {
-	packages    []pkg
-	hasCompiler bool // for C, which the race detector needs
+	packages []pkg
 }
 
 // pkg is a package of the module.
@@ -24,6 +26,7 @@ type pkg struct {
 	path    string
 	imports []string // also those of its tests
 	pure    bool
+	seeded  []string // These tests ask for new seeds.
 }
 
 // readTree reads the module whose root is the current folder.
@@ -41,14 +44,39 @@ func readTree() (tree, error) {
 		return tree{}, fmt.Errorf("go list: %w", err)
 	}
 
-	_, err = exec.LookPath("gcc")
-	t := tree{hasCompiler: err == nil}
+	var t tree
 	for line := range strings.Lines(string(out)) {
 		words := strings.Fields(line)
-		isPure := slices.Contains(strings.Fields(string(pure)), strings.TrimPrefix(words[0], module+"/"))
-		t.packages = append(t.packages, pkg{path: words[0], imports: words[1:], pure: isPure})
+		folder := strings.TrimPrefix(words[0], module+"/")
+
+		seeded, err := seededTests(folder)
+		if err != nil {
+			return tree{}, err
+		}
+		t.packages = append(t.packages, pkg{words[0], words[1:], slices.Contains(strings.Fields(string(pure)), folder), seeded})
 	}
 	return t, nil
+}
+
+var seededTest = regexp.MustCompile(`(?m)^func (Test\w+)\(.*\n(?:(?:\t.*)?\n)*?\t.*tier\.NewSe(?:ed|ries)\(`)
+
+// seededTests returns the tests in a folder that call tier.NewSeed or tier.NewSeries themselves.
+func seededTests(folder string) (names []string, err error) {
+	files, _ := filepath.Glob(filepath.Join(folder, "*_test.go")) // The pattern is valid.
+
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Contains(source, []byte("tier.NewSe")) {
+			continue
+		}
+		for _, m := range seededTest.FindAllSubmatch(source, -1) {
+			names = append(names, string(m[1]))
+		}
+	}
+	return names, nil
 }
 
 // where returns the packages that have all the properties. The slowest one comes first, so that it does not end alone.

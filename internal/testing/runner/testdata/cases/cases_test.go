@@ -75,3 +75,17 @@ func TestTierLongCase(t *testing.T) { t.Run("long", func(t *testing.T) { tier.Lo
 func TestTierLongerSeries(t *testing.T) {
 	t.Run("series", func(t *testing.T) { tier.Series(t, 1, 2, 3) })
 }
+
+func TestWrongOnNewSeed(t *testing.T) {
+	if tier.NewSeed(t, 0) > 0 {
+		t.Error("one message too many")
+	}
+}
+
+func TestLiesOnNewSeed(t *testing.T) {
+	t.Log("it begins")
+
+	if tier.NewSeed(t, 0) > 0 {
+		t.Error(tier.FalseNote)
+	}
+}
