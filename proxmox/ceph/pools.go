@@ -42,10 +42,11 @@ func (p *Pools) Read(ctx context.Context) proxmox.CephData {
 	defer cancel()
 
 	if err := p.renew(ctx); err != nil {
+		why := format.Plain(err.Error())
 		if errors.Is(err, context.DeadlineExceeded) {
-			err = errors.New("Ceph does not answer") //nolint:staticcheck // Ceph is a name.
+			why = "Ceph does not answer"
 		}
-		p.data, p.epoch, p.settled = proxmox.CephData{Unknown: format.Plain(err.Error())}, 0, false
+		p.data, p.epoch, p.settled = proxmox.CephData{Unknown: why}, 0, false
 	}
 
 	return p.data
