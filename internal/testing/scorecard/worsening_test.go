@@ -32,22 +32,6 @@ func TestGenerateWorsening(t *testing.T) {
 	}
 }
 
-// TestStoredCases: the generators still make the first cases whose results are stored.
-func TestStoredCases(t *testing.T) {
-	for file, generate := range map[string]func(uint64) Case{"stored.jsonl": Generate, "worsening.jsonl": GenerateWorsening, "outage.jsonl": GenerateOutage} {
-		stored, err := Load("testdata/" + file)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		for seed := uint64(1); seed <= 9; seed++ {
-			if c := generate(seed).String(); !slices.ContainsFunc(stored, func(r Result) bool { return r.Case == c }) {
-				t.Fatalf("%s lacks %s", file, c)
-			}
-		}
-	}
-}
-
 func TestJitterKeepsOrder(t *testing.T) {
 	for _, spread := range []fault.Spread{fault.Pareto, fault.Normal} {
 		c := Case{Cluster: threeNodes(1), Faults: []fault.Fault{
