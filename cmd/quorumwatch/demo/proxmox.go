@@ -34,7 +34,7 @@ func newProxmox(nodes []corosync.Node, s *stage) *pvesim.Cluster {
 	return pvesim.New(config)
 }
 
-// pve reads the files of the simulated Proxmox VE, and adds what these lack: sizes, rules and the settings for migrations.
+// pve reads the files of the simulated Proxmox VE, and adds what these lack: sizes, rules, jobs and the settings for migrations.
 type pve struct {
 	proxmox.Reader
 	nodes []corosync.Node
@@ -44,6 +44,7 @@ type pve struct {
 // Read implements proxmox.Reader.
 func (p *pve) Read(ctx context.Context) proxmox.Snapshot {
 	s := p.Reader.Read(ctx)
+	s.Origins[proxmox.PartTasks] = s.Origins[proxmox.PartWatchdog] // No job runs.
 
 	s.Migration = proxmox.MigrationConfig{Known: true, Network: p.stage.migration}
 	if !p.stage.migration.IsValid() {
