@@ -122,7 +122,7 @@ func TestFlowsInTime(t *testing.T) {
 }
 
 func TestFlowsOnLoopback(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	pid := os.Getpid()
 	for i, f := range flowFaults() {
 		t.Run(f.name, func(t *testing.T) {

@@ -43,7 +43,7 @@ const firewallRules = `table inet pve {
 // TestFirewall runs two agents in network namespaces behind each firewall of Proxmox VE. The agent, mtu and check must
 // print the same rules, and everything must work with them.
 func TestFirewall(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 	tier.RealTime(t)
 	const (
 		iptables = "udp dport 5404-5405 accept"

@@ -28,7 +28,7 @@ func TestGuestsWaitForHA(t *testing.T) {
 		"a fault that stays": {10 * time.Second, []simnet.Link{dead}},
 	}
 
-	for _, name := range tier.Pick(t, nil, []string{"a late repair"}, []string{"a late repair", "an early repair", "a fault that stays"}) {
+	for _, name := range []string{"a late repair", "an early repair", "a fault that stays"} {
 		t.Run(name, func(t *testing.T) {
 			inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 				w.fenceAll()

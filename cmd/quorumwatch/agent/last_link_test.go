@@ -80,9 +80,9 @@ func TestRepairRaisesNoAlarm(t *testing.T) {
 
 // TestNoAllClearOnBadLastLink: the last link suddenly loses much, and goes on doing so.
 func TestNoAllClearOnBadLastLink(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
-	for _, loss := range tier.Pick(t, nil, []float64{0.25}, []float64{0.15, 0.2, 0.23, 0.25, 0.27, 0.3, 0.35, 0.4}) {
+	for _, loss := range []float64{0.15, 0.2, 0.23, 0.25, 0.27, 0.3, 0.35, 0.4} {
 		t.Run(fmt.Sprint(loss), func(t *testing.T) {
 			inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 				w.lines(20*time.Second, simnet.Link{}, dead)
@@ -111,9 +111,9 @@ func TestNoAllClearOnBadLastLink(t *testing.T) {
 
 // TestEndOfLastLinkIsTold: the spare returns beside a link that stays bad.
 func TestEndOfLastLinkIsTold(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
-	for _, lasts := range tier.Pick(t, nil, []time.Duration{16 * time.Second}, []time.Duration{5 * time.Second, 16 * time.Second, 35 * time.Second}) {
+	for _, lasts := range []time.Duration{5 * time.Second, 16 * time.Second, 35 * time.Second} {
 		t.Run(lasts.String(), func(t *testing.T) {
 			inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 				w.lines(40*time.Second, jittery(0.1))

@@ -51,7 +51,7 @@ func (w *world) expectStatus(words ...string) {
 
 // TestEmergencyStep carries the step out as it is printed, first on three nodes of four, and undoes it after the repair.
 func TestEmergencyStep(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	harmless := []string{"!cfgtool -R", "!systemctl restart", "!Nothing needs repair"}
 
@@ -127,7 +127,7 @@ func (b backingUp) Latest() proxmox.Snapshot {
 
 // TestFullLastLink: no timer helps against a queue, so the first step stays the one that empties it.
 func TestFullLastLink(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	inBadLineWorld(t, 1, allFour, func(w badLineWorld) {
 		backup := proxmox.Task{Node: "a1", Load: proxmox.Backup, Object: "100", Start: time.Now(), Running: proxmox.Yes}

@@ -121,7 +121,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 }
 
 func TestBadSpare(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 		const foreseen = "if link 0 fails, all four nodes may be fenced"

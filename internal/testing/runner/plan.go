@@ -44,7 +44,8 @@ func testPlan(t tree) plan {
 	}
 }
 
-// longPlan is make long. One lane computes, while the other one mostly waits.
+// longPlan is make long. One lane computes, while the other one mostly waits. Some packages of the first wait too, so it
+// runs more of them at once than two cores would.
 func longPlan(t tree, left remainder) plan {
 	// of returns a stage for what is left in some packages.
 	of := func(name, options string, properties ...func(pkg) bool) stage {
@@ -52,7 +53,7 @@ func longPlan(t tree, left remainder) plan {
 		return stage{name: name, flags: append(flags(options+" -timeout 20m"), left.selection(packages)), packages: packages}
 	}
 
-	computes := lane{of("tests", "-count=1", not(isPure), not(usesLab), not(is(compat))), of("pure packages", "", isPure)}
+	computes := lane{of("tests", "-count=1 -p 3", not(isPure), not(usesLab), not(is(compat))), of("pure packages", "", isPure)}
 	return plan{yielding(computes), {of("real daemons", "-count=1 -p 1 -parallel 6", usesLab), of("compatibility", "-count=1", is(compat))}}
 }
 
@@ -70,7 +71,7 @@ func nightPlan(t tree, seed int64) plan {
 
 	return plan{yielding(lane{
 		{name: "agents", flags: once, packages: []string{agent}},
-		{name: "packages", flags: once, packages: t.where(not(isPure), not(usesLab), not(is(agent, compat, machine)))},
+		{name: "packages", flags: slices.Concat(once, flags("-p 3")), packages: t.where(not(isPure), not(usesLab), not(is(agent, compat, machine)))},
 		{name: "pure", flags: flags("-timeout 12h"), packages: t.where(isPure)},
 		{name: "scorecard", target: "scorecard"},
 		newSeeds(t, seed),
