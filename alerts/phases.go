@@ -133,9 +133,12 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 
 // outdated reports whether a page about an incident would come after its repair, and tell nothing that still holds.
 func outdated(r *checker.Report, e Entry, i *checker.Incident) bool {
-	warned := e.Phase.Bad() && !e.Over && r.Outage.Phase <= incident.PhaseSplit && !r.Decided()
+	warned := e.Phase.Bad() && !e.Over && r.Outage.Phase <= incident.PhaseSplit
+	if i.Instruction.Action == incident.ActionAwaitRing {
+		return warned
+	}
 
-	return !incident.Pressing(i.Instruction) && (warned || i.Kind == incident.KindHALink)
+	return !incident.Pressing(i.Instruction) && (warned && !r.Decided() || i.Kind == incident.KindHALink)
 }
 
 // restartUntold reports whether HA has started the guests of fenced nodes since the last message about their outage.

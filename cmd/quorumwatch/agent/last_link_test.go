@@ -42,7 +42,10 @@ type starvedCut struct {
 func TestRepairRaisesNoAlarm(t *testing.T) {
 	const ms = time.Millisecond
 
-	known := []starvedCut{{1, 25 * time.Second, 200 * ms, time.Second}, {2, 20 * time.Second, 100 * ms, 500 * ms}, {1, 6 * time.Second, 208 * ms, 1388 * ms}}
+	known := []starvedCut{
+		{1, 25 * time.Second, 200 * ms, time.Second}, {2, 20 * time.Second, 100 * ms, 500 * ms}, {1, 6 * time.Second, 208 * ms, 1388 * ms},
+		{1, 5 * time.Second, 93280 * time.Microsecond, 583 * ms},
+	}
 	cuts := tier.Pick(t, known[:1], known, known)
 	for _, seed := range tier.Series(t, 0, 0, 20) {
 		r := rand.New(rand.NewPCG(seed, 1))
