@@ -156,7 +156,7 @@ func isPackage(arg string) bool {
 // raceOfAll is make race: the quick tests in random order. It leaves out the pure packages, which have no goroutines, and
 // those of the laboratory, which the other lane has.
 func raceOfAll(t tree) stage {
-	// In synctest bubbles Go 1.26's race detector crashes where a timer fires on two threads at once (golang/go#78156).
+	// In synctest bubbles Go's race detector crashes where a timer fires on two threads at once (golang/go#78156).
 	race := flags("-race -cpu 1 -short -count=1 -timeout 30m -shuffle=on")
 
 	// The model would take 50 times as long. It is pure, so it is left as it is; so are password hashes.
