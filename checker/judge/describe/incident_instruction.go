@@ -324,7 +324,7 @@ func (tell Describer) AdviceFor(found *checker.Finding, e *checker.Entry) string
 		return "repair this path, too, after the split"
 	}
 
-	if tell.Split != nil && found.Code == checker.CodeLossForecast {
+	if tell.Split != nil && (found.Code == checker.CodeLossForecast || found.Code == checker.CodeLowMargin) {
 		return "look at this after the split"
 	}
 

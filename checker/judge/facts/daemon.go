@@ -50,7 +50,8 @@ type daemonState struct {
 	membersAt   time.Time // When the members last changed.
 	singleAt    time.Time // When it last had quorum as the only node of corosync.conf. It is zero once another has joined.
 
-	lackedAt time.Time // When it was last seen without quorum.
+	lackedAt  time.Time // When it was last seen without quorum.
+	quorateAt time.Time // When it was last seen with quorum.
 
 	wasQuorate bool // It has had quorum since it started.
 	NoQuorum   bool // It has lost quorum, or has not found it within QuorumAfterStart.
@@ -211,7 +212,9 @@ func (d *localDaemon) followQuorum(f *Facts) {
 		return
 	}
 
-	if !d.Quorum.Quorate {
+	if d.Quorum.Quorate {
+		d.quorateAt = f.Now
+	} else {
 		d.lackedAt = f.Now
 	}
 

@@ -156,22 +156,30 @@ func mayRegroup(f *Facts, d Division, leaving Side) bool {
 	return len(nodes) > len(leaving.Nodes) && f.Voting.Outcome(VotingHistory(f, d), nodes, f.Voting.Device != nil).Quorate
 }
 
-// contradicted reports whether another node of a partition says the opposite about its quorum. Each node decides by itself:
-// while packets are lost that can take seconds, and some may expect fewer votes than others.
+// contradicted reports whether this node has quorum, and another node of its partition says that it has none. Each node
+// decides by itself, and while packets are lost that can take seconds.
 func contradicted(f *Facts, here checker.Partition) bool {
 	denies := func(n checker.NodeRef) bool {
 		p := f.Peer(n.ID)
-		if p == nil || !f.Current(p.View) || !p.View.Corosync || p.View.Quorate == here.Quorate {
-			return false
-		}
-
-		// Any other member that still has quorum is about to lose it, with the last ring or with the vote of the device.
-		inThisRing := p.View.RingSeq == f.In.Status.RingID.Seq && p.View.Members == len(f.Daemon.Members)
-
-		return here.Quorate || f.Voting.Device == nil && inThisRing && f.Ago(f.Daemon.membersAt) >= 2*BulletinLag
+		return p != nil && f.Current(p.View) && p.View.Corosync && !p.View.Quorate
 	}
 
-	return slices.ContainsFunc(here.Nodes, denies)
+	return here.Quorate && slices.ContainsFunc(here.Nodes, denies)
+}
+
+// keepsQuorumAlone reports whether a member of this ring has a lasting quorum that this node lacks. It may expect fewer
+// votes, or the server of the device may have refused this node when it came back.
+func keepsQuorumAlone(f *Facts, node uint32) bool {
+	p := f.Peer(node)
+	if p == nil || !f.Current(p.View) || !p.View.Corosync || !p.View.Quorate || f.Daemon.Quorate() {
+		return false
+	}
+
+	// Otherwise the member is about to lose its quorum, with the last ring or with the vote of the device.
+	inThisRing := p.View.RingSeq == f.In.Status.RingID.Seq && p.View.Members == len(f.Daemon.Members)
+	changed := instants.Later(f.Daemon.membersAt, f.Daemon.quorateAt)
+
+	return inThisRing && !f.Device.Node(f.Local.ID).Lost() && f.Ago(changed) >= 2*BulletinLag && p.View.At.After(changed)
 }
 
 // losingVote reports whether this node still counts the vote of a device that it has lost, and that has cost another member
@@ -225,8 +233,8 @@ func partitionOf(f *Facts, nodes []uint32, h votequorum.History, device bool) ch
 	return p
 }
 
-// LocalPartitions returns the decision of the local votequorum. If the vote of the quorum device decides, and only some
-// members have it, the others are a second partition. So are those that may have it.
+// LocalPartitions returns the decision of the local votequorum. Members with another result are a second partition, as
+// when only some have the vote of the quorum device. So are those that may have it.
 func LocalPartitions(f *Facts, d Division) []checker.Partition {
 	q := &f.In.Status.Quorum
 	h := VotingHistory(f, d)
@@ -239,6 +247,8 @@ func LocalPartitions(f *Facts, d Division) []checker.Partition {
 		differs := vote != checker.Unknown && (vote == checker.Yes) != device
 
 		switch {
+		case keepsQuorumAlone(f, n):
+			others = append(others, n)
 		case !decisive, n == f.Local.ID:
 			alike = append(alike, n)
 		case differs && mayDiffer(f, n):
@@ -264,6 +274,9 @@ func LocalPartitions(f *Facts, d Division) []checker.Partition {
 	if len(others) > 0 {
 		other := partitionOf(f, d.Here, h, !device)
 		other.Nodes = f.Refs(others)
+		if !other.Quorate && !own.Quorate {
+			other.Quorate, other.Reason = true, "they expect fewer votes than this node"
+		}
 		if !slices.ContainsFunc(others, func(n uint32) bool { return f.Peer(n).View.Quorate != other.Quorate }) {
 			other.Basis = checker.BasisObserved
 		}
@@ -303,7 +316,12 @@ func predictedHere(f *Facts, d Division, certain bool) checker.Partition {
 	}
 
 	p := WithDeviceVote(f, d.Here, h, voteHere(f, d, h))
-	p.Certain = certain && p.Basis == checker.BasisPredicted
+
+	// The server does not always give its vote to a node that has none when it joins a side.
+	lacksVote := func(n uint32) bool { return f.Device.Node(n).Vote == checker.No }
+	needsVote := p.Quorate && !f.Voting.Outcome(h, d.Here, false).Quorate
+
+	p.Certain = certain && p.Basis == checker.BasisPredicted && !(needsVote && slices.ContainsFunc(d.Here, lacksVote))
 	return p
 }
 
