@@ -102,6 +102,12 @@ func (f *Facts) pairGap(p Pair) time.Duration {
 	return gap
 }
 
+// joinedSince reports whether a node has joined the ring too lately for a bulletin to know of it.
+func (f *Facts) joinedSince(node uint32, v *checker.PeerView) bool {
+	p := f.Peer(node)
+	return p != nil && p.Member == checker.Yes && !p.State.JoinedAt.IsZero() && v.At.Sub(p.State.JoinedAt) < lag(v)
+}
+
 // Pair reports whether two nodes reach each other, from local observations or their newest bulletin.
 func (f *Facts) Pair(a, b uint32) incident.PairState {
 	switch f.Local.ID {
@@ -131,7 +137,7 @@ func (f *Facts) Pair(a, b uint32) incident.PairState {
 	// Probes must have failed, too, and for longer than a gap: a link that only knet has lost may soon be back. During a cut
 	// of this node, bulletins that lag behind must not make it seem smaller.
 	long := t.gap >= f.CutAfter || slices.ContainsFunc(f.Cuts, func(c *cut) bool { return c.state.Outlasted && t.gap+BulletinLag >= f.CutAfter })
-	dead := t.Lost && t.gap >= BulletinLag/2 && long
+	dead := t.Lost && t.gap >= BulletinLag/2 && long && !f.joinedSince(other, newest)
 	switch {
 	case dead && (t.mute || t.gap+f.Ago(newest.At) >= 2*f.Token):
 		return incident.PairLost

@@ -359,6 +359,12 @@ func speaksFor(f *Facts, s Side, h votequorum.History) *checker.PeerView {
 		return nil
 	}
 
+	// A node that has just joined has no quorum until the ring has synchronized, and its bulletin may be an older one.
+	lacks := func(v *checker.PeerView) bool { return slices.Contains(s.Nodes, v.Node) && f.Current(v) && !v.Quorate }
+	if views[0].Quorate && slices.ContainsFunc(f.Views, lacks) {
+		return nil
+	}
+
 	// A ring counts the vote of a node that has gone for some seconds more.
 	loses := func(v *checker.PeerView) bool {
 		return slices.ContainsFunc(s.Nodes, func(node uint32) bool { return missesLong(v, node) })

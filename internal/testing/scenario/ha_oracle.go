@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -170,6 +171,15 @@ func (o *haOracle) calm() bool {
 		r := o.world.Report(node)
 		return r == nil || len(r.Incidents) > 0
 	})
+}
+
+// allClosed reports whether the last message with each key is its end.
+func (o *haOracle) allClosed() bool {
+	closed := map[string]bool{}
+	for _, m := range o.world.Messages() {
+		closed[m.Key] = m.Resolved
+	}
+	return !slices.Contains(slices.Collect(maps.Values(closed)), false)
 }
 
 // finish checks the messages and the records.

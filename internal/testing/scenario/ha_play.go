@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
@@ -106,6 +107,7 @@ func (p *haPlay) end() HAResult {
 	p.pass(2 * pvesim.Round)
 	p.until(settles, func() bool { return len(p.agenda) == 0 && p.oracle.calm() })
 	p.pass(pvesim.Round)
+	p.until(policy.Window, p.oracle.allClosed) // The limit of messages holds an end back for so long.
 	return p.oracle.finish()
 }
 

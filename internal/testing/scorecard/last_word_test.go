@@ -137,10 +137,10 @@ func TestNoGoodNewsDuringCountdown(t *testing.T) {
 
 	for name, faults := range map[string][]fault.Fault{
 		"two cuts": {silence(3, fault.AllLinks, 15, 30), silence(2, fault.AllLinks, 70, 115)},
-		"bad line": {
-			{What: fault.Loses, Nodes: []uint32{3}, Link: 0, From: 15 * s, Until: 130 * s, Loss: 0.2},
-			{What: fault.Queues, Nodes: []uint32{3}, Link: 0, From: 15 * s, Until: 130 * s, Wait: 140 * time.Millisecond, Shape: fault.Sawtooth},
-			silence(3, 1, 40, 130),
+		"bad line": { // It is repaired during the countdown, which would end with the fence of all nodes.
+			{What: fault.Loses, Nodes: []uint32{3}, Link: 0, From: 15 * s, Until: 90 * s, Loss: 0.2},
+			{What: fault.Queues, Nodes: []uint32{3}, Link: 0, From: 15 * s, Until: 90 * s, Wait: 140 * time.Millisecond, Shape: fault.Sawtooth},
+			silence(3, 1, 40, 90),
 		},
 	} {
 		c := Case{Name: name, Seed: 1, Kind: Fence, Armed: true, Cluster: threeNodes(2), Distance: 3 * time.Millisecond, Faults: faults}
