@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorumwatch/quorumwatch/internal/flaghelp"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
@@ -84,10 +85,8 @@ func usageTemplate(standard string) string {
 	return changes.Replace(standard) + "{{if not .HasParent}}{{manual}}\n{{end}}"
 }
 
-// flagSections lists flags in 100 columns. Those for the login come last, because few people need them.
+// flagSections lists flags. Those for the login come last, because few people need them.
 func flagSections(all *pflag.FlagSet) string {
-	const columns = 100
-
 	var own, login pflag.FlagSet
 	all.VisitAll(func(f *pflag.Flag) {
 		if strings.HasPrefix(f.Name, "agent-") {
@@ -97,9 +96,9 @@ func flagSections(all *pflag.FlagSet) string {
 		}
 	})
 
-	text := own.FlagUsagesWrapped(columns)
+	text := flaghelp.List(&own)
 	if login.HasFlags() {
-		text += "\nLogin Flags:\n" + login.FlagUsagesWrapped(columns)
+		text += "\nLogin Flags:\n" + flaghelp.List(&login)
 	}
 
 	return text
