@@ -156,12 +156,18 @@ func mayRegroup(f *Facts, d Division, leaving Side) bool {
 	return len(nodes) > len(leaving.Nodes) && f.Voting.Outcome(VotingHistory(f, d), nodes, f.Voting.Device != nil).Quorate
 }
 
-// contradicted reports whether this node has quorum, and another node of its partition says that it has none. Each node
-// decides by itself, and while packets are lost that can take seconds.
+// contradicted reports whether this node has quorum, and another node of its partition says that it has none, or has just
+// joined and is not heard. Each node decides by itself, and while packets are lost that can take seconds.
 func contradicted(f *Facts, here checker.Partition) bool {
 	denies := func(n checker.NodeRef) bool {
-		p := f.Peer(n.ID)
-		return p != nil && f.Current(p.View) && p.View.Corosync && !p.View.Quorate
+		switch p := f.Peer(n.ID); {
+		case p == nil:
+			return false
+		case f.Current(p.View):
+			return p.View.Corosync && !p.View.Quorate
+		default:
+			return f.Within(p.State.JoinedAt, f.Token+f.Timers.Consensus)
+		}
 	}
 
 	return here.Quorate && slices.ContainsFunc(here.Nodes, denies)
