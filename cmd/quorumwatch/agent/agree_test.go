@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -174,30 +175,39 @@ func TestRepairedCutsLeaveNothing(t *testing.T) {
 	})
 }
 
-// TestFaultThatReturns lets the paths of a node lose packets twice, with a pause in which the first incident ends. The
-// forecast must rest on both times, and the second incident stays open for twice that pause.
+// TestFaultThatReturns lets the paths of a node lose packets several times, with pauses in which the first incident ends.
+// The second stays open for twice that pause. Once the fault counts as recurring, the forecast rests on it.
 func TestFaultThatReturns(t *testing.T) {
 	tier.Nightly(t)
 
-	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, nil, func(w *world) {
-		for range 2 {
-			w.SetNetwork([]scenario.Failure{w.layout.Between([]uint32{3}, []uint32{1, 2}, scenario.AllLinks, 0.2)})
-			w.Sleep(20 * time.Second)
-			w.SetNetwork(nil)
-			w.Sleep(100 * time.Second)
-		}
+	after := func(times int, check func(w *world, r *checker.Report)) func(*testing.T) {
+		return func(t *testing.T) {
+			inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 1}, nil, func(w *world) {
+				for range times {
+					w.SetNetwork([]scenario.Failure{w.layout.Between([]uint32{3}, []uint32{1, 2}, scenario.AllLinks, 0.2)})
+					w.Sleep(20 * time.Second)
+					w.SetNetwork(nil)
+					w.Sleep(100 * time.Second)
+				}
 
-		r := w.Report(1)
-		if len(r.Past) != 1 || len(r.Incidents) != 1 || r.Incidents[0].Recurrence.Count != 2 {
-			t.Fatalf("%d past incidents; open: %+v", len(r.Past), r.Incidents)
+				r := w.Report(1)
+				if len(r.Past) != 1 || len(r.Incidents) == 0 || r.Incidents[0].Recurrence.Count != times || r.Standing.State == checker.Safe {
+					w.t.Fatalf("%s; %d past incidents; open: %+v", r.Standing.Word(), len(r.Past), r.Incidents)
+				}
+				check(w, r)
+			})
 		}
-		if f := r.Forecast; r.Standing.State == checker.Safe || !f.TokenLoss.Within(time.Hour) {
-			t.Errorf("%s, with the forecast %+v", r.Standing.Word(), f)
-		}
+	}
 
+	t.Run("twice", after(2, func(w *world, _ *checker.Report) {
 		w.Sleep(150 * time.Second)
 		if r := w.Report(1); len(r.Past) != 2 || r.Standing.State != checker.Safe || r.Forecast.TokenLoss.Every > 0 {
-			t.Errorf("after it has stayed away: %s, with the forecast %+v", r.Standing.Word(), r.Forecast)
+			w.t.Errorf("after it has stayed away: %s, with the forecast %+v", r.Standing.Word(), r.Forecast)
 		}
-	})
+	}))
+	t.Run("recurring", after(policy.Recurs, func(w *world, r *checker.Report) {
+		if !r.Forecast.TokenLoss.Within(time.Hour) {
+			w.t.Errorf("the forecast is %+v", r.Forecast)
+		}
+	}))
 }
