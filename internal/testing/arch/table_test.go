@@ -100,7 +100,7 @@ func allowedLibraries() map[string][]string {
 		"github.com/rogpeppe/go-internal/diff":   {"cmd/quorumwatch"},
 		"github.com/rs/zerolog":                  {"alerts", "alerts/*", "cmd/quorumwatch/agent", "cmd/quorumwatch/demo", "cmd/quorumwatch/server", "checker/history/record", "cmd/quorumwatch/config", "cmd/quorumwatch/hub", "cmd/quorumwatch/archive", "cmd/quorumwatch"},
 		"github.com/spf13/cobra":                 {"cmd/quorumwatch", "cmd/quorumlab"},
-		"github.com/spf13/pflag":                 {"cmd/quorumwatch/config", "cmd/quorumwatch"},
+		"github.com/spf13/pflag":                 {"cmd/quorumwatch/config", "cmd/quorumwatch", "internal/flaghelp"},
 		"github.com/spf13/viper":                 {"cmd/quorumwatch/config"},
 		"github.com/ulikunitz/xz":                {"checker/explain/logfiles"},
 		"github.com/vishvananda/netlink":         {"corosync/lab", "corosync/lab/*", "probe/nic/netdev", "probe/nic/kernel", "probe/udp"},
