@@ -89,7 +89,10 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 		young := now.Sub(i.Since) < troubleNewFor && !i.Line.Judged()
 		grown := i.Outgrown(now) && i.Verdict.Kind == policy.Loss && i.Probes.Lost > 0
 
-		return incident.LosesPackets(&i) && young || grown || i.Steady && latest == nil || losesBesideJitter(&i, rep)
+		// The first figures may include the time before the loss.
+		early := now.Sub(i.Since) < troubleNewFor && i.Figure.Loss.Lost > 0 && now.Sub(s.hurried) >= incident.FigureStays
+
+		return incident.LosesPackets(&i) && young || early || grown || i.Steady && latest == nil || losesBesideJitter(&i, rep)
 	}
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
 	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksMitigation(now, latest, rep))
