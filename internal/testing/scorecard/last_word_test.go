@@ -55,6 +55,7 @@ func TestQuorumLostAgain(t *testing.T) {
 // TestFaultBesideAcknowledgedLink: link 1 of node 3 is dead. A fault elsewhere has nothing to do with that.
 func TestFaultBesideAcknowledgedLink(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s = time.Second
 
@@ -132,6 +133,7 @@ func TestFurtherNodeOnAcknowledgedLink(t *testing.T) {
 // TestNoGoodNewsDuringCountdown: with HA armed, countdowns come and go under several keys.
 func TestNoGoodNewsDuringCountdown(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s = time.Second
 

@@ -33,6 +33,7 @@ func expectState(p *recorder, until func(time.Duration), want checker.Safety, en
 // TestFaultsThatLast: a fault does not become the normal state, although it outlasts the hour that the agents remember.
 func TestFaultsThatLast(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const begin, toldBy, end = 15 * time.Second, 5 * time.Minute, 75 * time.Minute
 
@@ -61,6 +62,7 @@ func TestFaultsThatLast(t *testing.T) {
 // TestQueueThatGrowsForHours: a wait that grows by 3 ms a minute does not come to count as distance.
 func TestQueueThatGrowsForHours(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const full, end = time.Hour, 2 * time.Hour
 
@@ -81,6 +83,7 @@ func TestQueueThatGrowsForHours(t *testing.T) {
 // TestQueueOutOfSight: neither the state nor a message claims the end of a queue that nobody measures.
 func TestQueueOutOfSight(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const end = 4 * time.Minute
 	b1 := []uint32{3}
@@ -107,6 +110,7 @@ func TestQueueOutOfSight(t *testing.T) {
 // TestLossWithoutAgent: only Corosync shows the loss on the way to a node without an agent. It is told, and not as a cut.
 func TestLossWithoutAgent(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const end = 10 * time.Minute
 	b1 := []uint32{3}
@@ -131,6 +135,7 @@ func TestLossWithoutAgent(t *testing.T) {
 // When the cluster comes to depend on it, people are told all the same.
 func TestAcceptedLoss(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s, needed, end = time.Second, 7 * time.Minute, 9 * time.Minute
 	b1 := []uint32{3}
@@ -168,6 +173,7 @@ func TestAcceptedLoss(t *testing.T) {
 // TestLossAfterAlarm: a line that loses packets is still a risk at the moment at which the incident of its alarm ends.
 func TestLossAfterAlarm(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s, cut, end = time.Second, 2 * time.Minute, 7 * time.Minute
 	b1 := []uint32{3}
@@ -197,6 +203,7 @@ func TestLossAfterAlarm(t *testing.T) {
 // TestLossOutlastsCut: the repair of a cut is not the end of the loss that came before it.
 func TestLossOutlastsCut(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s, cut, repair, end = time.Second, 100 * time.Second, 130 * time.Second, 200 * time.Second
 	b1 := []uint32{3}

@@ -14,6 +14,7 @@ import (
 // TestOutagesThatFence plays a clean cut and a bad line to their ends.
 func TestOutagesThatFence(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s = time.Second
 

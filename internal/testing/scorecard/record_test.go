@@ -278,6 +278,7 @@ func restartAgents(p *recorder, until func(time.Duration)) {
 // restarted. In the long case it also outlasts the hour of packets that they keep.
 func TestRecordOfToleratedLoss(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	for name, repair := range map[string]time.Duration{"minutes": 6 * time.Minute, "hour": 70 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
@@ -312,6 +313,7 @@ func TestRecordOfToleratedLoss(t *testing.T) {
 // TestRecordOfLossAroundOtherEvents: a loss keeps its one entry, whatever happens to its alert.
 func TestRecordOfLossAroundOtherEvents(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s, repair = time.Second, 8 * time.Minute
 	b1 := []uint32{3}

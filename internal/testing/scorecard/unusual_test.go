@@ -59,6 +59,7 @@ func firstMessage(p *recorder, until func(time.Duration), latest time.Duration) 
 // TestLinesThatGetWorse plays courses that were measured beside real Corosync. Each is told early, and never reads as ended.
 func TestLinesThatGetWorse(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 
 	const s, ms = time.Second, time.Millisecond
 
@@ -133,6 +134,7 @@ func TestUnusualLine(t *testing.T) { playUnusualLine(t, false) }
 // TestUnusualLineBecomesSteady: that line then leaves the cluster Safe and yellow, and sends only its end.
 func TestUnusualLineBecomesSteady(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 	playUnusualLine(t, true)
 }
 
