@@ -53,7 +53,7 @@ func longPlan(t tree, left remainder) plan {
 		return stage{name: name, flags: append(flags(options+" -timeout 20m"), left.selection(packages)), packages: packages}
 	}
 
-	computes := lane{of("tests", "-count=1 -p 3", not(isPure), not(usesLab), not(is(compat))), of("pure packages", "", isPure)}
+	computes := lane{of("tests", "-count=1 -p 3", not(isPure), not(usesLab), not(is(compat))), of("pure packages", "", isPure, not(usesLab))}
 	return plan{yielding(computes), {of("real daemons", "-count=1 -p 1 -parallel 6", usesLab), of("compatibility", "-count=1", is(compat))}}
 }
 
@@ -72,7 +72,7 @@ func nightPlan(t tree, seed int64) plan {
 	return plan{yielding(lane{
 		{name: "agents", flags: once, packages: []string{agent}},
 		{name: "packages", flags: slices.Concat(once, flags("-p 3")), packages: t.where(not(isPure), not(usesLab), not(is(agent, compat, machine)))},
-		{name: "pure", flags: flags("-timeout 12h"), packages: t.where(isPure)},
+		{name: "pure", flags: flags("-timeout 12h"), packages: t.where(isPure, not(usesLab))},
 		{name: "scorecard", target: "scorecard"},
 		newSeeds(t, seed),
 		{name: "seeds", target: fmt.Sprintf("scorecard SEED=%d CASES=15 KIND=faults FLAGS=-informs", seed)},

@@ -12,6 +12,7 @@ var smallTree = tree{packages: []pkg{
 	{path: "plain", seeded: []string{"TestSeries"}},
 	{path: "pure", pure: true},
 	{path: "real", imports: []string{labPackage}},
+	{path: "calibrated", pure: true, imports: []string{labPackage}},
 	{path: labPackage},
 	{path: agent},
 	{path: compat},
