@@ -27,13 +27,13 @@ const runtimePrefix = "runtime.config.totem."
 // runtimeValues returns the values of t by their names in runtime.config.totem.
 func runtimeValues(t *totem.Timeouts) (times map[string]*time.Duration, counts map[string]*int) {
 	return map[string]*time.Duration{
-			"token": &t.Token, "token_retransmit": &t.TokenRetransmit, "hold": &t.Hold, "join": &t.Join, "send_join": &t.SendJoin,
-			"consensus": &t.Consensus, "merge": &t.Merge, "downcheck": &t.Downcheck, "max_network_delay": &t.MaxNetworkDelay,
-		}, map[string]*int{
-			"token_retransmits_before_loss_const": &t.TokenRetransmitsBeforeLossConst, "fail_recv_const": &t.FailRecvConst,
-			"seqno_unchanged_const": &t.SeqnoUnchangedConst, "heartbeat_failures_allowed": &t.HeartbeatFailuresAllowed,
-			"window_size": &t.WindowSize, "max_messages": &t.MaxMessages, "miss_count_const": &t.MissCountConst,
-		}
+		"token": &t.Token, "token_retransmit": &t.TokenRetransmit, "hold": &t.Hold, "join": &t.Join, "send_join": &t.SendJoin,
+		"consensus": &t.Consensus, "merge": &t.Merge, "downcheck": &t.Downcheck, "max_network_delay": &t.MaxNetworkDelay,
+	}, map[string]*int{
+		"token_retransmits_before_loss_const": &t.TokenRetransmitsBeforeLossConst, "fail_recv_const": &t.FailRecvConst,
+		"seqno_unchanged_const": &t.SeqnoUnchangedConst, "heartbeat_failures_allowed": &t.HeartbeatFailuresAllowed,
+		"window_size": &t.WindowSize, "max_messages": &t.MaxMessages, "miss_count_const": &t.MissCountConst,
+	}
 }
 
 // Runtime reads the effective values of a running daemon (runtime.config.totem.*, exec/totemconfig.c). Values is m itself.
