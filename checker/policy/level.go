@@ -90,7 +90,13 @@ type Assessment struct {
 // Expected reports whether the episodes that have raised the level are expected to come again. One long cut can
 // cause many alarms, so it has to recur itself.
 func (v *Assessment) Expected(now time.Time) bool {
-	return v.CostlyGaps || v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs)
+	return v.CostlyGaps || v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs) && !v.LossIsOver(now)
+}
+
+// LossIsOver reports whether a loss has stopped that has not recurred. Its place may keep its level for other reasons,
+// such as the alarms of a cut, or guests that wait for HA.
+func (v *Assessment) LossIsOver(now time.Time) bool {
+	return v.Kind == Loss && v.Seen.Count > 0 && v.Seen.Count < Recurs && now.Sub(v.Seen.Last) >= Calm/2 && !v.CostlyGaps
 }
 
 // Occurrences returns how often the fault has come. One occurrence may raise the level several times.

@@ -18,7 +18,8 @@ const EvidenceFor = 3 * time.Second
 // FaultLasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
 func FaultLasts(f *Facts, i *checker.Incident) bool {
 	// Light loss gives a symptom only now and then.
-	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || i.Verdict.ActiveLevel > policy.Unusual && !i.Verdict.Expected(f.Now))
+	v := &i.Verdict
+	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || v.ActiveLevel > policy.Unusual && !v.Expected(f.Now) && !v.LossIsOver(f.Now))
 
 	return f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
 }
@@ -28,7 +29,7 @@ func FaultLasts(f *Facts, i *checker.Incident) bool {
 func ExpectedBack(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
-	return v.Expected(f.Now) || v.ActiveLevel >= policy.Costly && v.Kind != policy.Cut
+	return v.Expected(f.Now) || v.ActiveLevel >= policy.Costly && v.Kind != policy.Cut && !v.LossIsOver(f.Now)
 }
 
 // FailsItsLink reports whether the level of an incident keeps its paths from counting as a link that works.
@@ -36,7 +37,7 @@ func FailsItsLink(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
 	switch {
-	case v.ActiveLevel <= policy.Unusual, i.Cause.IsLocal(), i.Cause == incident.MTU:
+	case v.ActiveLevel <= policy.Unusual, i.Cause == incident.Loss && v.LossIsOver(f.Now), i.Cause.IsLocal(), i.Cause == incident.MTU:
 		return false
 	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
 		return i.Place.Link != incident.AllLinks && v.Expected(f.Now)
