@@ -48,6 +48,17 @@ func (s *Analyzer) mitigationForGap(in Input, sim simulator) *incident.Mitigatio
 	return s.gap.mitigation
 }
 
+// gap returns an interruption as an incident would have it.
+func (x *interruption) gap(t *trace.Trace) Gap {
+	g := Gap{Length: t.At(x.until - x.from)}
+	for _, h := range x.hits {
+		if !slices.Contains(g.Paths, h.path) {
+			g.Paths = append(g.Paths, h.path)
+		}
+	}
+	return g
+}
+
 // interruption returns the gap as a record would have it.
 func (g Gap) interruption(t *trace.Trace) *interruption {
 	x := &interruption{until: t.SlotOf(g.Length)}

@@ -27,8 +27,13 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster) (mitigation *incident.M
 		in.Record = record.Cut(0, until)
 		in.Now = record.Start.Add(record.At(until))
 
-		if found := s.Analyze(in); found.Line.Hurts() && found.Mitigation != nil {
-			mitigation, in.Agreed = found.Mitigation, found.Mitigation.Step
+		switch found := s.Analyze(in); {
+		case found.Line.Hurts() && found.Mitigation != nil:
+			mitigation, in.Agreed, in.Gap = found.Mitigation, found.Mitigation.Step, Gap{}
+		case found.GapMitigation != nil: // The agents keep the mitigation of a first gap.
+			in.Agreed = found.GapMitigation.Step
+		case mitigation == nil && len(s.interruptions.all) > 0:
+			in.Gap = s.interruptions.all[len(s.interruptions.all)-1].gap(record)
 		}
 	}
 
