@@ -165,8 +165,11 @@ func raceOfAll(t tree) stage {
 	}
 	race = append(race, "-gcflags=golang.org/x/crypto/...=-race=false")
 
-	// The Makefile turns cgo off, but the race detector needs it.
-	return stage{name: "race", env: []string{"CGO_ENABLED=1", "NIGHTLY="}, flags: race, packages: t.where(not(isPure), not(usesLab))}
+	// The Makefile turns cgo off, but the race detector needs it. Those packages would also allocate small objects without
+	// telling the detector, which then takes reused memory for a race.
+	env := []string{"CGO_ENABLED=1", "GOEXPERIMENT=nosizespecializedmalloc", "NIGHTLY="}
+
+	return stage{name: "race", env: env, flags: race, packages: t.where(not(isPure), not(usesLab))}
 }
 
 func flags(line string) []string { return strings.Fields(line) }
