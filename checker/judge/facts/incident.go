@@ -41,6 +41,8 @@ func FailsItsLink(f *Facts, i *checker.Incident) bool {
 		return false
 	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
 		return i.Place.Link != incident.AllLinks && v.Expected(f.Now)
+	case i.Cause == incident.Cut && !FaultLasts(f, i) && !v.Expected(f.Now): // Guests that wait for HA keep its level up.
+		return false
 	case i.Cause == incident.Flows:
 		return v.ActiveLevel >= policy.Costly && i.Place.Link != incident.AllLinks
 	case i.Place.Link == incident.AllLinks: // A line that only costs tokens has its own diagnosis.
