@@ -93,8 +93,21 @@ func (s *situation) diagnose() checker.Diagnosis {
 	return checker.DiagnosisSafe
 }
 
-// faultRemains reports whether a fault goes on that makes no failure cost more. A dead link may have no incident yet.
-func (s *situation) faultRemains() bool { return s.lasting != nil || len(s.Standing.Present.Down) > 0 }
+// faultRemains reports whether a fault goes on that makes no failure cost more. A dead or lossy link may have no incident yet.
+func (s *situation) faultRemains() bool {
+	return s.lasting != nil || len(s.Standing.Present.Down) > 0 || s.lossWithoutIncident() != nil
+}
+
+// lossWithoutIncident returns a warning about a lossy path that belongs to no incident, or nil.
+func (s *situation) lossWithoutIncident() *checker.Finding {
+	for k := range s.report.Findings {
+		if x := &s.report.Findings[k]; x.Code == checker.CodePathLoss && x.Severity >= checker.Warning && x.Incident == "" {
+			return x
+		}
+	}
+
+	return nil
+}
 
 // tokenAtRisk names the situation in which a place is costly, or else on its way there.
 func (s *situation) tokenAtRisk() checker.Diagnosis {
