@@ -93,8 +93,8 @@ func (v *Assessment) Expected(now time.Time) bool {
 	return v.CostlyGaps || v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs) && !v.LossIsOver(now)
 }
 
-// LossIsOver reports whether a loss has stopped that has not recurred. Its place may keep its level for other reasons,
-// such as the alarms of a cut, or guests that wait for HA.
+// LossIsOver reports whether a loss that has not recurred has stayed away for half of Calm. Its place may keep its level for
+// other reasons, such as the alarms of a cut, or guests that wait for HA.
 func (v *Assessment) LossIsOver(now time.Time) bool {
 	return v.Kind == Loss && v.Seen.Count > 0 && v.Seen.Count < Recurs && now.Sub(v.Seen.Last) >= Calm/2 && !v.CostlyGaps
 }
