@@ -123,12 +123,26 @@ func (l *ledger) aboutOutage(now time.Time, r *checker.Report, e Entry) (Notific
 	if e.At.IsZero() || e.Over {
 		n.Reason = New
 	}
+	if n.Phase == incident.PhaseDanger || n.Phase == incident.PhaseSplit {
+		about = presentCause(r, about)
+	}
 	n.Result = n.Phase == incident.PhaseSplit && about.Result.Fate != "" && (lasts || untold)
 	n.Incident = *about
 
 	n.Reunited = n.Phase == incident.PhaseRecovered && n.Reason == Update && len(about.Alarm.Summary) == 0
 
 	return n, true
+}
+
+// presentCause returns the incident for a page about a danger. If the fault of one has ended, the danger lasts by the line
+// that it is a part of.
+func presentCause(r *checker.Report, i *checker.Incident) *checker.Incident {
+	line := openIncident(r, i.PartOf)
+	if i.PartOf == "" || line == nil || line.Muted != "" || incident.Pressing(i.Instruction) || !incident.AsksForWork(line.Instruction) {
+		return i
+	}
+
+	return line
 }
 
 // outdated reports whether a page about an incident would come after its repair, and tell nothing that still holds.
