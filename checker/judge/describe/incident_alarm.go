@@ -15,7 +15,12 @@ import (
 // ringSettled reports whether all members of this ring have quorum, and none is about to leave it.
 func ringSettled(f *facts.Facts) bool {
 	splitComing := f.Split != nil && !f.Split.Happened
-	quorate := f.Daemon.Quorate() && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, facts.MemberWithoutQuorum)) == 0
+
+	// A member that has yet to synchronize with this ring has no quorum either.
+	denies := func(p *facts.Peer) bool {
+		return p.Member == checker.Yes && f.Current(p.View) && p.View.Corosync && !p.View.Quorate
+	}
+	quorate := f.Daemon.Quorate() && !facts.ForcedQuorum(f) && !slices.ContainsFunc(f.Peers, denies)
 
 	return quorate && !f.Ring.Forming && !splitComing
 }
