@@ -64,13 +64,15 @@ func yielding(stages lane) lane {
 	return stages
 }
 
-// nightPlan is make nightly. As in the gate, the laboratory has a lane of its own. seed begins the new seeds of that night.
+// nightPlan is make nightly. As in the gate, the laboratory has a lane of its own. So have the agents, whose tests leave a
+// third of two cores idle. seed begins the new seeds of that night.
 func nightPlan(t tree, seed int64) plan {
 	once := flags("-count=1 -timeout 12h")
 	alone := slices.Concat(once, flags("-p 1"))
 
 	return plan{yielding(lane{
 		{name: "agents", flags: once, packages: []string{agent}},
+	}), yielding(lane{
 		{name: "packages", flags: slices.Concat(once, flags("-p 3")), packages: t.where(not(isPure), not(usesLab), not(is(agent, compat, machine)))},
 		{name: "pure", flags: flags("-timeout 12h"), packages: t.where(isPure, not(usesLab))},
 		{name: "scorecard", target: "scorecard"},
