@@ -15,12 +15,7 @@ import (
 // ringSettled reports whether all members of this ring have quorum, and none is about to leave it.
 func ringSettled(f *facts.Facts) bool {
 	splitComing := f.Split != nil && !f.Split.Happened
-
-	// A member that has yet to synchronize with this ring has no quorum either.
-	denies := func(p *facts.Peer) bool {
-		return p.Member == checker.Yes && f.Current(p.View) && p.View.Corosync && !p.View.Quorate
-	}
-	quorate := f.Daemon.Quorate() && !facts.ForcedQuorum(f) && !slices.ContainsFunc(f.Peers, denies)
+	quorate := f.Daemon.Quorate() && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, facts.MemberWithoutQuorum)) == 0
 
 	return quorate && !f.Ring.Forming && !splitComing
 }
@@ -32,6 +27,14 @@ func allClear(f *facts.Facts, i *checker.Incident) []format.Text {
 	// A larger fault may have taken over its paths, and keep its nodes away.
 	away := func(node uint32) bool { return absent(f, node) && !f.Departed(node) }
 	if a.Clear.IsZero() || i.Verdict.ActiveLevel == policy.Urgent && i.Cause.IsLossOrDelay() || !ringSettled(f) || slices.ContainsFunc(i.Place.Side, away) {
+		return nil
+	}
+
+	// A member that has yet to synchronize with this ring has no quorum either.
+	lacksQuorum := func(p *facts.Peer) bool {
+		return p.Member == checker.Yes && f.Current(p.View) && p.View.Corosync && !p.View.Quorate
+	}
+	if slices.ContainsFunc(f.Peers, lacksQuorum) {
 		return nil
 	}
 
