@@ -68,7 +68,7 @@ func linksAt(f *facts.Facts, t incident.Target) targetLinks {
 	for _, g := range f.Grades {
 		if p := g.Path; covers(t, p) && !f.Departed(p.A) && !f.Departed(p.B) {
 			graded[facts.PairOf(p.A, p.B)] = true
-			down[p] = down[p] || g.Health == facts.LinkDown
+			down[p] = down[p] || g.Health == facts.LinkDown && !facts.LinkReturns(f, p.Link)
 		}
 	}
 

@@ -121,6 +121,22 @@ func LossEnded(f *Facts, i *checker.Incident) bool {
 	return sound
 }
 
+// LinkReturns reports whether all paths of this node on a link answer, and one has only just begun to. knet uses it a moment later.
+func LinkReturns(f *Facts, link int) bool {
+	returns := false
+	for _, path := range f.Paths {
+		if path.Obs.Link != link {
+			continue
+		}
+		if path.Out {
+			return false
+		}
+		returns = returns || f.Within(path.State.Recovered, knetReturnsWithin)
+	}
+
+	return returns
+}
+
 // pathsAnswer reports whether all paths across a place answer, here and according to the bulletins.
 func pathsAnswer(f *Facts, place incident.Place) bool {
 	crosses := func(a, b uint32, link int) bool { return place.Concerns(incident.PathOf(a, b, link)) && !f.Departed(b) }
