@@ -156,7 +156,8 @@ func faultTests() []faultTest {
 		{name: "all agents restart during a cut", links: 1, begin: func(c *cluster) {
 			cutLink("a1 a2 w1", "b1 b2", true, 0)(c)
 			c.pass(10 * time.Second)
-			for _, n := range c.nodes {
+			for name := range strings.FieldsSeq(everyNode) {
+				n := c.nodes[name]
 				n.stop()
 				<-n.ended
 				n.rebuild()
