@@ -57,7 +57,7 @@ func (s *State) agree(e *Evidence) {
 		}
 
 		ripe := t.own() || e.Now.Sub(t.Since) >= adoptAfter
-		if !disputed && ripe && !s.over(t) {
+		if !disputed && ripe && !s.over(t) && !s.faded(e.Now, t) {
 			i := s.begin(e, t.Named, t.Cause, t.Since)
 			i.Warned = t.Warned
 			i.learn(e, t)
@@ -127,6 +127,11 @@ func (s *State) over(t PeerIncident) bool {
 
 		return same && !t.Hurts && t.Since.Before(p.Warned.Add(timeError))
 	})
+}
+
+// faded reports whether the next Step would drop a peer's incident again. Nodes would pass such a one back and forth for ever.
+func (s *State) faded(now time.Time, t PeerIncident) bool {
+	return s.rests(now, t.Warned) && t.Paged.IsZero() && !t.Hurts
 }
 
 // onlyCalms reports whether a peer's incident has ended here, and is in the last seconds of its calm period there. A new fault

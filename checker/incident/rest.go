@@ -14,17 +14,22 @@ import (
 // after its last evidence: no bad path, lost token or partition is attributed to it. A new fault with the same key
 // reactivates ("wakes") it, and is then diagnosed from scratch.
 
-// rest decides whether an incident is inactive in this Step. Just after the agent's start it measures the age of the evidence
-// up to that start, because the agent has not yet seen which faults go on.
+// rest decides whether an incident is inactive in this Step.
 func (s *State) rest(now time.Time, i *Incident) {
+	i.resting = s.rests(now, i.Warned)
+	if i.resting {
+		i.restorePreviousCause()
+	}
+}
+
+// rests reports whether the last evidence of an incident is too old for it to be active. Just after the agent's start it
+// measures the age up to that start, because the agent has not yet seen which faults go on.
+func (s *State) rests(now, evidence time.Time) bool {
 	if s.atStart(now) {
 		now = s.began
 	}
 
-	i.resting = now.Sub(i.Warned) > activeFor
-	if i.resting {
-		i.restorePreviousCause()
-	}
+	return now.Sub(evidence) > activeFor
 }
 
 // judgement is the diagnosis of an incident, saved when it is reactivated.

@@ -43,6 +43,7 @@ func TestSteadyWords(t *testing.T) {
 	t.Run("jitter", uplinkCourse{[]int{2, 1}, []simnet.Link{{Jitter: 400 * time.Millisecond}, {Jitter: 400 * time.Millisecond, Loss: 0.06}}}.run)
 	t.Run("a queue turns into jitter and loss", uplinkCourse{[]int{2, 1}, []simnet.Link{{Delay: 138 * time.Millisecond}, {Jitter: 75 * time.Millisecond, Loss: 0.047}}}.run)
 	t.Run("a dead link returns with jitter and loss", uplinkCourse{[]int{2, 2}, []simnet.Link{{Down: true}, {Jitter: 86 * time.Millisecond, Loss: 0.072}}}.run)
+	t.Run("heavy jitter turns into loss", uplinkCourse{[]int{2, 2, 1}, []simnet.Link{{Jitter: 405 * time.Millisecond}, {Jitter: 85250 * time.Microsecond, Loss: 0.093}}}.run)
 
 	// With a little jitter beside the loss, a new measurement may correct the diagnosis just after a new figure.
 	const correctionRate = 0.04
