@@ -93,9 +93,12 @@ func (s *situation) diagnose() checker.Diagnosis {
 	return checker.DiagnosisSafe
 }
 
-// faultRemains reports whether a fault goes on that makes no failure cost more. A dead or lossy link may have no incident yet.
+// faultRemains reports whether a fault goes on that makes no failure cost more. A dead or lossy link may have no
+// incident yet, and the headline names every link that the next failures count as down or failing.
 func (s *situation) faultRemains() bool {
-	return s.lasting != nil || len(s.Standing.Present.Down) > 0 || s.lossWithoutIncident() != nil
+	links := s.Standing.Present
+
+	return s.lasting != nil || len(links.Down)+len(links.Failing) > 0 || s.lossWithoutIncident() != nil
 }
 
 // lossWithoutIncident returns a warning about a lossy path that belongs to no incident, or nil.

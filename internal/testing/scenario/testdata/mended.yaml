@@ -899,3 +899,13 @@
   calm: true
   steps:
     - {fault: {name: a1 a2 a3 lose power, parts: [{what: silence, nodes: [1, 2, 3], peers: [1, 2, 3, 4]}, {what: no path to the device, nodes: [1, 2, 3]}, {what: power off, nodes: [1]}, {what: power off, nodes: [2]}, {what: power off, nodes: [3]}]}}
+
+- name: a repaired loss is the last fault to end
+  seed: 1799402463
+  cluster: {sites: [1, 2, 2], links: 3, unnamed: true}
+  armed: [1, 2, 3, 4]
+  conduct: obeys the warning
+  calm: true
+  steps:
+    - {fault: {name: b1 b2 | a1 on link 2 loses 20 %, parts: [{what: loss, loss: 0.2, nodes: [2, 3], peers: [1], link: 2}]}}
+    - {after: 2.9s, fault: {name: b1 lose all lines, parts: [{what: silence, nodes: [2], peers: [1, 3, 4, 5]}], at: [2]}}
