@@ -16,7 +16,7 @@ type entry struct {
 	head
 	Pairs []evidence.Pair `json:"pairs,omitempty"`
 
-	file     string    // It is relative to state_dir, and empty until the first write.
+	file     string    // It is relative to state_dir, and empty until the first write or a recall.
 	onDisk   bool      // Only the file has the pairs.
 	unsaved  bool      // The file is out of date.
 	saved    time.Time // The file was written at this time.
@@ -102,7 +102,7 @@ func recall(old []entry, open []checker.Incident, moves instants.Moves) []entry 
 		n := indexOf(entries, &i)
 		if n < 0 {
 			n = len(entries)
-			entries = append(entries, entry{})
+			entries = append(entries, entry{file: fileName(&i)})
 		}
 		entries[n].set(&i)
 		entries[n].recalled = true

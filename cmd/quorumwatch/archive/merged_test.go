@@ -3,9 +3,11 @@ package archive_test
 import (
 	"net/http"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
 )
@@ -54,5 +56,26 @@ func TestMergedIncidentKeepsEvidence(t *testing.T) {
 				w.restart()
 			}
 		})
+	}
+}
+
+// TestRecalledIncidentNamesItsFile: an agent was killed before it wrote the file of an incident, and a newer one takes that
+// in at the next start. The file is still named after the time at which the first one opened.
+func TestRecalledIncidentNamesItsFile(t *testing.T) {
+	dir := t.TempDir()
+	w := newWorld(t, dir, begin)
+	old := *w.begin("4")
+	old.Warned = w.now
+	w.stop()
+
+	w.now, w.open, w.stored = w.now.Add(time.Minute), nil, []checker.Incident{old}
+	newer := w.begin("3")
+	newer.Key, newer.Former, newer.Since = old.Key, []string{"3"}, old.Since
+	w.start()
+	w.pass(time.Minute)
+
+	want := []string{filepath.Join(dir, "incidents", old.Opened.UTC().Format("20060102T150405.000Z")+"-4.json")}
+	if files, _ := filepath.Glob(filepath.Join(dir, "incidents", "*")); !slices.Equal(files, want) {
+		t.Errorf("the files are %q, want %q", files, want)
 	}
 }

@@ -40,6 +40,7 @@ type world struct {
 	edit   func(*checker.Report)
 	open   []checker.Incident
 	ended  []checker.Incident
+	stored []checker.Incident // The previous run has left these open.
 	moves  instants.Moves
 	setup  month.Setup
 	tasks  []proxmox.Task
@@ -74,16 +75,20 @@ func (w *world) start() {
 	w.publish()
 
 	w.state = statedir.New(w.dir, os.ReadFile)
+	recalled := make(chan []checker.Incident, 1)
+	recalled <- w.stored
+
 	k := archive.New(archive.Config{
-		Report:  w.report.Load,
-		Record:  func(context.Context) *trace.Trace { return w.record.Snapshot() },
-		Points:  w.history,
-		Setup:   func() month.Setup { return w.setup },
-		Tasks:   func() []proxmox.Task { return w.tasks },
-		Moves:   func() instants.Moves { return w.moves },
-		Standby: func() bool { return false },
-		State:   w.state,
-		Port:    5412,
+		Recalled: recalled,
+		Report:   w.report.Load,
+		Record:   func(context.Context) *trace.Trace { return w.record.Snapshot() },
+		Points:   w.history,
+		Setup:    func() month.Setup { return w.setup },
+		Tasks:    func() []proxmox.Task { return w.tasks },
+		Moves:    func() instants.Moves { return w.moves },
+		Standby:  func() bool { return false },
+		State:    w.state,
+		Port:     5412,
 	})
 
 	w.keeper = k
