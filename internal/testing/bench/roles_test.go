@@ -53,7 +53,7 @@ func startRole(b testing.TB, name, dir string) *role {
 		b.Fatal(err)
 	}
 	r := &role{b: b, cmd: exec.CommandContext(b.Context(), self)}
-	r.cmd.Env = append(os.Environ(), "GOGC=70", "GOMEMLIMIT=112MiB" /* as examples/quorumwatch.service */, roleVariable+"="+name, dirVariable+"="+dir)
+	r.cmd.Env = append(os.Environ(), "GOGC=70", "GOMEMLIMIT=92MiB" /* as examples/quorumwatch.service */, roleVariable+"="+name, dirVariable+"="+dir)
 	r.cmd.Stderr = os.Stderr
 	if r.in, err = r.cmd.StdinPipe(); err != nil {
 		b.Fatal(err)
