@@ -32,18 +32,30 @@ func (m *merger) votes() {
 
 // versions compares config_version between the file, the daemons and the peers' files.
 func (m *merger) versions() {
-	versions := map[uint32]uint64{}
+	mine := m.c.ConfigVersion
+	running, files := map[uint32]uint64{}, map[uint32]uint64{m.c.Local: mine}
+	reloaded := false
 	for _, s := range m.in.Status.Members {
 		if m.current && s.Joined {
-			versions[s.ID] = s.ConfigVersion
+			running[s.ID], reloaded = s.ConfigVersion, reloaded || s.ConfigVersion == mine
 		}
 	}
 	for _, v := range m.in.Views {
-		versions[v.Node] = cmp.Or(v.ConfigVersion, versions[v.Node])
+		files[v.Node] = v.ConfigVersion
 	}
+
 	for _, n := range m.c.Nodes {
-		if v, mine := versions[n.ID], m.c.ConfigVersion; v != 0 && mine != 0 && v != mine {
-			m.report(ConfigVersion, n.Name, "%s has config_version %d, the file here %d", n.Name, v, mine)
+		runs, has := running[n.ID], cmp.Or(files[n.ID], running[n.ID])
+		if n.ID == m.c.Local {
+			has = runs
+		}
+
+		switch {
+		case mine == 0:
+		case reloaded && runs != 0 && runs < mine && files[n.ID] == mine: // Its daemon read the file just before that was replaced.
+			m.report(RuntimeDrift, n.Name, "%s has missed the reload: its Corosync runs config_version %d, and its file has %d", n.Name, runs, mine)
+		case has != 0 && has != mine:
+			m.report(ConfigVersion, n.Name, "%s has config_version %d, the file here %d", n.Name, has, mine)
 		}
 	}
 }

@@ -154,6 +154,10 @@ func TestDisagreements(t *testing.T) {
 			in.Status.Runtime.Drift = []corosync.Problem{{Key: "totem.interface.0.knet_ping_timeout", Reason: "runs with 5325, the file gives 1562"}}
 		}, topology.RuntimeDrift, "5325"},
 		{"a daemon's config_version", func(in *topology.Input) { in.Status.Members[1].ConfigVersion = 6 }, topology.ConfigVersion, "a2 has config_version 6, the file here 7"},
+		{"a peer has missed the reload", func(in *topology.Input) {
+			in.Status.Members[1].ConfigVersion, in.Views = 6, []mesh.PeerStatus{{Node: 2, ConfigVersion: 7}}
+		}, topology.RuntimeDrift, "a2 has missed the reload: its Corosync runs config_version 6, and its file has 7"},
+		{"this node has missed the reload", func(in *topology.Input) { in.Status.Members[0].ConfigVersion = 6 }, topology.RuntimeDrift, "a1 has missed the reload"},
 		{"a peer's file", func(in *topology.Input) { in.Views = []mesh.PeerStatus{{Node: 4, ConfigVersion: 8}} }, topology.ConfigVersion, "b1 has config_version 8"},
 		{"a peer's token", func(in *topology.Input) {
 			in.Views = []mesh.PeerStatus{{Node: 4, Corosync: true, Token: time.Second, ConfigVersion: 7}}
