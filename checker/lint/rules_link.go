@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
@@ -22,18 +21,21 @@ var linkRules = []Rule{
 	{
 		Code:  CodeSingleLink,
 		Finds: "the cluster has only one link; serious if HA is armed",
-		Why:   "Corosync needs a second link for redundancy. With a single link, an outage of 0.15 T can lose the token and one of 0.4 T always does, because knet keeps the link down for longer than the outage lasts.",
+		Why:   "Corosync needs a second link for redundancy. With a single link and knet's default timers, an outage of 0.15 T can lose the token and one of 0.4 T always does, because knet keeps the link down for longer than the outage lasts.",
 		Fix:   "add a link over other hardware: another switch, not only another network card",
 		edits: true,
 		check: func(c *check) {
 			if len(c.Config.Links) != 1 || len(c.Config.Nodes) < 2 {
 				return
 			}
-			link, token := c.Config.Links[0].Number, c.Config.Timeouts().Token
 			const unit = 10 * time.Millisecond
-			t := totem.Timeouts{Token: token}
-			c.add(c.Armed, finding.LinkSubject(link), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will",
-				link, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit))
+			link, t := c.Config.Links[0], c.Config.Timeouts()
+			if safe := t.SafeGap(link.Params.Timeouts(t.Token), 0); safe > t.SafeOutage() {
+				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may lose the token", link.Number, safe.Round(unit))
+			} else {
+				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will",
+					link.Number, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit))
+			}
 			if c.Armed {
 				c.detail("HA is armed: nodes without quorum will be fenced")
 			}

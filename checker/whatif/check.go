@@ -47,6 +47,9 @@ type Measured struct {
 	Cure      func() *incident.Mitigation
 	Tolerated []string
 
+	// Recommend is as in Input.
+	Recommend bool
+
 	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
 	PeerFlags string
 }
@@ -146,7 +149,7 @@ func Check(in Measured) (*Report, error) {
 	}
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
-	question.Cure, question.Tolerated = in.Cure, in.Tolerated
+	question.Cure, question.Tolerated, question.Recommend = in.Cure, in.Tolerated, in.Recommend
 	if c.hasCure() {
 		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Cure }
 	}

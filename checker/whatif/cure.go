@@ -148,7 +148,7 @@ func (j *judge) proposalOf(cure *incident.Mitigation) (Proposal, Cluster, error)
 	return Proposal{
 		Text:   cureText(cure),
 		Change: changes.String(),
-		Steps:  j.steps(&changed),
+		Steps:  j.steps(&changed, changes),
 		Before: j.Cluster.Text, After: changed.Text, changes: changes,
 	}, changed, nil
 }

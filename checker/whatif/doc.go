@@ -23,6 +23,7 @@
 //	failover.go              the ring when a link dies
 //	weak.go                  which figures are weak points
 //	propose*.go              the search for changes that help
+//	tolerance.go             the loss that a cluster stands, and the timers that raise it
 //	report.go                the answer
 //	check*.go                Check: the limits for a measurement
 //	lint.go                  Lint: a file alone

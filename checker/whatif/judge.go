@@ -48,6 +48,9 @@ type Input struct {
 	// Measuring is true while an agent measures a new setting in corosync.conf. Propose then tries no other timers.
 	Measuring bool
 
+	// Recommend asks for the Tolerance of each setting, and for timers that raise it.
+	Recommend bool
+
 	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutOutages bool
 
@@ -76,8 +79,19 @@ const shortRecord = 2 * time.Minute
 // change does, and Unknown if the record has too little data. It is about the changed cluster if there is a change. With several changes,
 // Change means that some of them are good.
 func Judge(in Input) (*Report, error) {
-	r, j := &Report{Schema: Schema}, &judge{Input: in}
+	j := &judge{Input: in}
 	j.Runs = cmp.Or(j.Runs, DefaultRuns)
+
+	r, err := j.answer(in)
+	if err != nil || !in.Recommend {
+		return r, err
+	}
+	return r, j.addTolerance(r)
+}
+
+// answer returns all of the Report that its Answer rests on.
+func (j *judge) answer(in Input) (*Report, error) {
+	r := &Report{Schema: Schema}
 	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || in.Network.impaired()) {
 		return nil, refuse("the model of the token supports only knet; 'quorumwatch plan' without --loss examines votes and failures", "totem.transport is %s",
 			in.Cluster.Conf.Transport)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -14,47 +13,62 @@ import (
 
 // This file says how and when to apply a proposal.
 
-// steps returns how to apply a cluster's changed timers to the file of j.Cluster.
-func (j *judge) steps(changed *Cluster) []manual.Step {
+// steps returns how to apply changes of the timers to the file of j.Cluster. changed has them.
+func (j *judge) steps(changed *Cluster, changes Changes) []manual.Step {
 	const members = "check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit"
 
-	running := manual.Do("on every node, check that all links are connected, and that the timers are "+runningTimers(changed),
-		"corosync-cfgtool -n", "corosync-cmapctl runtime.config.totem")
-	reload := manual.Do("older versions of Corosync apply knet's timers only at the next reload. If they differ, run on one node", "corosync-cfgtool -R")
-	again := manual.Do("after an hour, run quorumwatch advise on the new record")
+	before := j.Cluster.Conf
+	reload := manual.Do("reload once more, because a node can miss the first reload, and older versions of Corosync apply knet's timers only at the second",
+		"sleep 5; corosync-cfgtool -R")
+	again := manual.Do("run quorumwatch advise again. It shows the new tolerance at once, and the effect on your network after an hour")
 
 	edit := []manual.Step{
 		manual.Do("keep a copy of /etc/corosync/corosync.conf, edit the file on every node as the diff above shows, then run on one", "corosync-cfgtool -R"),
+		reload,
 	}
 	if !j.onProxmox(changed.Conf) {
 		const status = "corosync-quorumtool -s"
-		restart := restartSteps(j.Cluster.Conf, changed.Conf, status)
+		restart := restartSteps(before, changed.Conf, status)
 		if restart != nil {
 			stop := manual.Do("stop what would fence a node, such as Pacemaker and SBD")
 			restart = slices.Concat([]manual.Step{stop}, restart, []manual.Step{manual.Do("start again what you have stopped")})
 		}
-		return slices.Concat([]manual.Step{manual.Do(members, status)}, edit, restart, []manual.Step{running, reload, again})
+		return slices.Concat([]manual.Step{manual.Do(members, status)}, edit, restart, []manual.Step{again})
 	}
 
-	var back []manual.Step
+	// Nodes with different timeouts can split the ring. All other timers may differ while the reload is under way.
+	restart := restartSteps(before, changed.Conf, "pvecm status")
+	var disarm, arm, back []manual.Step
+	armed, around := "HA can stay armed. ", "check the members"
+	if changed.Timeouts.Token != j.Cluster.Timeouts.Token || changed.Timeouts.Consensus != j.Cluster.Timeouts.Consensus || restart != nil {
+		off, on := proxmox.DisarmSteps(j.HAVersion)
+		disarm, arm, armed, around = off, []manual.Step{on}, "", "check the members and disarm HA as above"
+	}
+
 	if _, versioned := changed.Conf.Values["totem.config_version"]; versioned { // Proxmox VE's file always is.
-		edit, back = proxmoxEdit(j.Cluster.Conf.Version, changed.Conf.Version)
+		from := before.Version
+		apply, undo := proxmoxEdit(from, changes)
+		edit = []manual.Step{
+			manual.Do(fmt.Sprintf("on one node, make a backup and put the changed file into place. %sAfter STOP, do not go on: the file is as it was", armed), apply),
+			reload,
+			manual.Do(fmt.Sprintf("check that every node runs version %d. If one does not, reload again", from+1), "corosync-cmapctl runtime.members | grep config_version"),
+		}
+		back = []manual.Step{manual.Do("only to go back: "+around+", and run this on the node with the backup. After STOP, the file is as it was",
+			append([]string{undo}, reload.Commands...)...)}
 	}
-	disarm, arm := proxmox.DisarmSteps(j.HAVersion)
-	restart := restartSteps(j.Cluster.Conf, changed.Conf, "pvecm status")
 
-	return slices.Concat([]manual.Step{manual.Do(members, "pvecm status")}, disarm, edit, restart, []manual.Step{running, reload, arm, again}, back)
+	return slices.Concat([]manual.Step{manual.Do(members, "pvecm status")}, disarm, edit, restart, arm, []manual.Step{again}, back)
 }
 
 // onProxmox reports whether the steps for a file must be those of Proxmox VE.
 func (j *judge) onProxmox(c *corosync.Config) bool { return j.fenced() || lint.WrittenByProxmox(c) }
 
-// proxmoxEdit returns how to change Proxmox VE's corosync.conf from one config_version to another, and how to undo that.
-// Each command first checks the version. So a repeated one keeps the backup, and the way back undoes no later change.
-func proxmoxEdit(from, to uint64) (edit, back []manual.Step) {
+// proxmoxEdit returns the command that changes Proxmox VE's corosync.conf of some config_version, and the one that undoes that.
+// Each first checks the version. So a repeated one keeps the backup, and the way back undoes no later change.
+func proxmoxEdit(from uint64, changes Changes) (apply, undo string) {
 	const (
 		file   = "/etc/pve/corosync.conf"
-		edited = file + ".new"
+		edited = file + ".new" // The file itself takes effect as soon as it is written.
 		move   = "mv " + edited + " " + file
 	)
 
@@ -63,34 +77,8 @@ func proxmoxEdit(from, to uint64) (edit, back []manual.Step) {
 		return fmt.Sprintf(`grep -q "^\s*config_version:\s*%d\b" %s && %s || echo STOP`, version, file, strings.Join(commands, " && "))
 	}
 
-	edit = []manual.Step{
-		manual.Do(fmt.Sprintf("on one node, make a backup and a copy to edit. After STOP, do not go on: the copy has failed, or the config_version is not %d", from),
-			at(from, "cp "+file+" "+backup, "cp "+file+" "+edited)),
-		manual.Do(fmt.Sprintf("edit %s as the diff above shows, with config_version: %d. Do not edit corosync.conf itself, which takes effect when it is saved", edited, to)),
-		manual.Do("check the copy, which must not be BAD", "quorumwatch lint "+edited),
-		manual.Do("move it into place, and all nodes reload it", move),
-	}
-	back = []manual.Step{
-		manual.Do("only to go back: check the members and disarm HA as above, run this on the node with the backup, and arm HA again. "+
-			fmt.Sprintf("After STOP, the file is as it was: the copy has failed, or the config_version is not %d", to),
-			at(to, fmt.Sprintf(`sed "s/config_version:.*/config_version: %d/" %s >%s`, to+1, backup, edited), move)),
-	}
-
-	return edit, back
-}
-
-// runningTimers lists the timers as corosync-cmapctl shows them.
-func runningTimers(c *Cluster) string {
-	var shown []string
-	show := func(key string, d time.Duration) { shown = append(shown, fmt.Sprintf("%s %d", key, d.Milliseconds())) }
-
-	show("token", c.Timeouts.Token)
-	for _, l := range c.Links {
-		show(fmt.Sprintf("interface.%d.knet_ping_interval", l.Number), l.Timeouts.PingInterval)
-		show(fmt.Sprintf("interface.%d.knet_ping_timeout", l.Number), l.Timeouts.PingTimeout)
-	}
-
-	return strings.Join(shown, ", ")
+	return at(from, "cp "+file+" "+backup, fmt.Sprintf("quorumwatch plan %s %s --print-conf >%s", backup, changes, edited), move),
+		at(from+1, fmt.Sprintf(`sed "s/config_version:.*/config_version: %d/" %s >%s`, from+2, backup, edited), move)
 }
 
 // absentNodes returns the names of the nodes that are not members.

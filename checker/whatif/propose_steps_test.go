@@ -76,24 +76,28 @@ func TestStepsDisarmHA(t *testing.T) {
 	}
 }
 
-// TestStepsThereAndBack runs the commands of advise and of the guide in a folder, each of them twice.
+// TestStepsThereAndBack runs the commands of advise and of the guide in a folder, each of them twice. A function stands in
+// for quorumwatch; the script print-conf of cmd/quorumwatch runs them with the program.
 func TestStepsThereAndBack(t *testing.T) {
 	p := proposalFor(t, "")
-	const changesFiles = `^(grep|mv) `
+	const (
+		changesFiles = `^grep `
+		program      = `quorumwatch() { test "$*" = "plan corosync.conf.7 --set totem.token=5000 --print-conf" && cat printed; }; `
+	)
 
 	var ofGuide []string
 	for line := range strings.Lines(readGuide(t, "network.md")) {
 		if line = strings.TrimSpace(line); regexp.MustCompile(changesFiles).MatchString(line) {
-			ofGuide = append(ofGuide, "v=7; "+line)
+			ofGuide = append(ofGuide, "v=7 set='--set totem.token=5000'; "+line)
 		}
 	}
 
 	for name, commands := range map[string][]string{"advise": commandsOf(p, changesFiles), "guide": ofGuide} {
 		t.Run(name, func(t *testing.T) {
-			if len(commands) != 3 {
+			if len(commands) != 2 {
 				t.Fatalf("the commands are %q", commands)
 			}
-			backUp, move, goBack := commands[0], commands[1], commands[2]
+			apply, goBack := commands[0], commands[1]
 
 			dir := t.TempDir()
 			write := func(name, text string) {
@@ -104,7 +108,7 @@ func TestStepsThereAndBack(t *testing.T) {
 			run := func(command, want string, stops bool) {
 				t.Helper()
 
-				cmd := exec.Command("sh", "-c", strings.NewReplacer("/etc/pve/", "", "/root/", "").Replace(command))
+				cmd := exec.Command("sh", "-c", program+strings.NewReplacer("/etc/pve/", "", "/root/", "").Replace(command))
 				cmd.Dir = dir
 				out, _ := cmd.Output() // The files tell.
 
@@ -120,18 +124,16 @@ func TestStepsThereAndBack(t *testing.T) {
 			before, after := string(p.Before), string(p.After)
 
 			write("corosync.conf", before)
-			run(backUp, before, false)
-			run(backUp, before, false)
+			run(apply, before, true) // The program fails.
 			run(goBack, before, true)
 
-			write("corosync.conf.new", after)
-			run(move, after, false)
-			run(backUp, after, true)
-			run(move, after, false)
+			write("printed", after)
+			run(apply, after, false)
+			run(apply, after, true)
 
 			run(goBack, withVersion(9), false)
 			run(goBack, withVersion(9), true)
-			run(backUp, withVersion(9), true)
+			run(apply, withVersion(9), true)
 
 			// Somebody has changed the file since.
 			write("corosync.conf", withVersion(80))

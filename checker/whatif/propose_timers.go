@@ -58,7 +58,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 			effect.add(j.mistakes(c), slices.Concat(s.Weak, j.mistakes(&changed)))
 			effect.add(nil, weakOf(now.Weak, true)) // other timers do not change the layout
 			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Effect: effect, Before: c.Text, After: changed.Text,
-				Steps: j.steps(&changed), changes: x.Changes}
+				Steps: j.steps(&changed, x.Changes), changes: x.Changes}
 			if cured {
 				break
 			}
@@ -72,7 +72,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		if err != nil {
 			return err
 		}
-		best.Steps = j.steps(&changed)
+		best.Steps = j.steps(&changed, j.appended(best.changes))
 		if best.Before, best.After = j.Cluster.Text, changed.Text; bytes.Equal(best.Before, best.After) {
 			best.Before, best.After, best.Steps = nil, nil, []manual.Step{manual.Do("leave corosync.conf as it is: the proposal only undoes --set")}
 		}
@@ -137,15 +137,18 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		if base == defaultToken {
 			x = set("", "totem.token=")
 		}
-		for _, t := range []struct {
-			key     string
-			written time.Duration
-		}{{"consensus", written.Consensus}, {"hold", written.Hold}, {"token_retransmit", written.TokenRetransmit}} {
-			if t.written != 0 {
-				x.Set = append(x.Set, "totem."+t.key+"=")
-			}
+		if written.Consensus != 0 {
+			x.Set = append(x.Set, "totem.consensus=")
 		}
-		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingInterval > 0 }) {
+		// Timers that are faster than the default ones fit the new token, and are recommended.
+		derived := totem.Params{Token: base}.Timeouts()
+		if written.Hold > derived.Hold {
+			x.Set = append(x.Set, "totem.hold=")
+		}
+		if written.TokenRetransmit > derived.TokenRetransmit {
+			x.Set = append(x.Set, "totem.token_retransmit=")
+		}
+		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingInterval > totem.HeartbeatTick }) {
 			x.Set = append(x.Set, "totem.interface.*.knet_ping_interval=")
 		}
 		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingTimeout > 0 }) {

@@ -22,6 +22,9 @@ type Report struct {
 	Notes     []string   `json:"notes,omitempty"`
 	Next      []string   `json:"next,omitempty"` // what to do
 
+	// Recommendation is absent if the question did not ask for it, or the model does not apply.
+	Recommendation *Recommendation `json:"recommendation,omitempty"`
+
 	// Absent are the nodes that must be members again before corosync.conf is changed.
 	Absent []string `json:"absent,omitempty"`
 

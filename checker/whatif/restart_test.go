@@ -44,10 +44,13 @@ func TestLinkModeRestart(t *testing.T) {
 		}
 
 		want := []string{"ha-manager crm-command disarm-ha freeze", "ha-manager crm-command arm-ha"}
-		if needed {
+		switch {
+		case needed:
 			want = slices.Insert(want, 1, "systemctl restart corosync")
+		case edit == "totem.link_mode=": // That is the mode that runs, so HA stays armed.
+			want = nil
 		}
-		if got := commandsOf(Proposal{Steps: j.steps(r.Last().cluster)}, "crm-command|restart"); !slices.Equal(got, want) {
+		if got := commandsOf(Proposal{Steps: j.steps(r.Last().cluster, change)}, "crm-command|restart"); !slices.Equal(got, want) {
 			t.Errorf("the steps for %s: %q", edit, got)
 		}
 	}

@@ -3,6 +3,7 @@ package whatif
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
@@ -20,6 +21,7 @@ type Setting struct {
 	Ring      *Ring          `json:"ring,omitempty"`       // on the recorded network
 	Expected  *forecast.Rate `json:"expected,omitempty"`   // token losses on the assumed network, or on others like the recorded one
 	LinkDeath *LinkDeath     `json:"link_death,omitempty"` // absent with one link
+	Tolerance *Tolerance     `json:"tolerance,omitempty"`
 	Weak      []WeakPoint    `json:"weak_points"`
 	Notes     []string       `json:"notes,omitempty"`
 	cluster   *Cluster
@@ -96,14 +98,19 @@ type Timers struct {
 
 func timersOf(c *Cluster, network paths) Timers {
 	best := c.Preferred()
-	out := Timers{
+	return Timers{
 		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: format.Seconds(c.Freeze()),
 		PingInterval: format.Seconds(best.Timeouts.EffectiveInterval), PingTimeout: format.Seconds(best.Timeouts.PingTimeout),
+		Round: format.Seconds(network.round(c, best.Number)),
 	}
+}
+
+// round returns the time that the token takes around the ring on a link.
+func (p paths) round(c *Cluster, link int) (round time.Duration) {
 	for i, a := range c.Nodes {
-		out.Round += format.Seconds(network[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: best.Number}].Delay.Usual)
+		round += p[trace.Path{From: a.ID, To: c.Nodes[(i+1)%len(c.Nodes)].ID, Link: link}].Delay.Usual
 	}
-	return out
+	return round
 }
 
 // circulates reports whether the token gets around the ring in time.

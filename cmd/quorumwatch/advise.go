@@ -28,7 +28,8 @@ func newAdviseCommand(p *process) *cobra.Command {
 token_coefficient, link priorities) in a model of Corosync, on a record of the network. It proposes
 the smallest change that helps: as a diff, with the figures before and after, and the steps to apply
 it. It changes nothing itself. While a node is not a member, that node comes first: it could not
-join again after the change.
+join again after the change. If no fault needs a change, it says how much loss the cluster stands,
+and recommends the timers that raise that.
 
 The record is a trace file, or comes from this node's agent. For a fault that costs the token,
 advise makes the same search as the agents. If they propose a setting now, it shows that one. If
@@ -44,7 +45,7 @@ from before that fence.`,
 		if err != nil {
 			return nil, err
 		}
-		in.Propose, in.Fault = true, from.awaitCure(ctx)
+		in.Propose, in.Recommend, in.Fault = true, true, from.awaitCure(ctx)
 		in.Measuring = view.Measures(from.report)
 		in.Cure = searchCure(in.Trace, in.Cluster)
 		if view.Tolerates(from.report) {

@@ -49,7 +49,7 @@ func TestAdviseFitsVersionOfHA(t *testing.T) {
 	tier.Long(t)
 
 	record := lossyTrace(10*time.Minute, 0.01)
-	record.Config = []byte(threeNodes)
+	record.Config = []byte(strings.Replace(threeNodes, "totem {", "totem {\n  token: 30000", 1)) // Only another token needs HA disarmed.
 
 	for version, want := range map[string]string{"4.0.7": "systemctl stop pve-ha-lrm", "5.2.0": "ha-manager crm-command disarm-ha freeze"} {
 		r := checker.Report{Schema: 1, At: time.Now(), Proxmox: &checker.ProxmoxView{HAVersion: version}}

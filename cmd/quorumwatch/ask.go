@@ -140,18 +140,21 @@ func (q *question) judge(ctx context.Context, in whatif.Input) (*whatif.Report, 
 	return r, err
 }
 
-// diffOf returns a proposal as a unified diff, or "" if it changes more than corosync.conf.
-func diffOf(p whatif.Proposal) string {
-	if p.After == nil {
+// diffOf returns a change of corosync.conf as a unified diff, or "" if there is no changed file.
+func diffOf(before, after []byte) string {
+	if after == nil {
 		return ""
 	}
-	return string(diff.Diff("a/corosync.conf", p.Before, "b/corosync.conf", p.After))
+	return string(diff.Diff("a/corosync.conf", before, "b/corosync.conf", after))
 }
 
-// addDiffs adds its diff to each proposal.
+// addDiffs adds its diff to each proposal, and to the recommendation.
 func addDiffs(r *whatif.Report) {
-	for i := range r.Proposals {
-		r.Proposals[i].Diff = diffOf(r.Proposals[i])
+	for i, p := range r.Proposals {
+		r.Proposals[i].Diff = diffOf(p.Before, p.After)
+	}
+	if x := r.Recommendation; x != nil {
+		x.Diff = diffOf(x.Before, x.After)
 	}
 }
 

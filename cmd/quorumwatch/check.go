@@ -110,7 +110,7 @@ restart.
 		if !f.own {
 			in.Cure = searchCure(in.Trace, in.Cluster)
 		}
-		in.Changes = changesOf(f.set)
+		in.Changes, in.Recommend = changesOf(f.set), true
 		in.PeerFlags = peerFlags(flags, q.isText())
 
 		shown := q.startProgress(modelling)

@@ -66,7 +66,7 @@ the same sites as this node's agent, and says so if they are unknown.`,
 					"'quorumwatch plan --status FILE' reads it, also with a corosync.conf in the same text"}
 			}
 			if f.Cure != nil {
-				f.Cure.Diff = diffOf(*f.Cure)
+				f.Cure.Diff = diffOf(f.Cure.Before, f.Cure.After)
 			}
 			files = append(files, f)
 		}

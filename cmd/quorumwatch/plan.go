@@ -17,6 +17,7 @@ type planFlags struct {
 
 	agent  agentFlag
 	guests uint16
+	print  bool
 }
 
 func newPlanCommand(p *process) *cobra.Command {
@@ -31,6 +32,7 @@ shows how many nodes may fail, whether the token survives the failure of a link,
 lost on a lossy network, and whether a failure leaves the HA watchdogs enough time. With a change,
 it compares the current cluster with the changed one. With --move it also judges every state on the
 way, and proposes an order. If the cluster has Ceph, it shows the failures that cost Ceph's quorum.
+It also says how much loss the cluster stands on its last link, and which timers raise that.
 
 On a node, and with --agent, the failures start from the present state: the members, links and
 QDevice that work now. Otherwise they start from a healthy cluster. The answer says which.
@@ -111,6 +113,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 				in.Cluster.Nodes[i].Guests = int(f.guests)
 			}
 		}
+		in.Recommend = true
 		r, err := q.judge(ctx, in)
 		if err != nil {
 			return nil, err
@@ -120,7 +123,41 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 		return r, nil
 	})
 	flags.BoolVar(&q.all, "all", false, "list every case separately")
+	flags.BoolVar(&f.print, "print-conf", false, "print only the corosync.conf that --set makes, with the next config_version")
+	for _, other := range []string{"json", "move", "add-node", "remove-node", "links", "qdevice", "no-qdevice", "status"} {
+		cmd.MarkFlagsMutuallyExclusive("print-conf", other)
+	}
+
+	answer := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if f.print {
+			return q.unanswered(f.printConf(p))
+		}
+		return answer(cmd, args)
+	}
 	return cmd
+}
+
+// printConf writes the changed corosync.conf. It writes nothing if Corosync would refuse that.
+func (f *planFlags) printConf(p *process) error {
+	if f.Config == "" {
+		return usage("name it, as in 'quorumwatch plan /etc/pve/corosync.conf --set KEY=VALUE --print-conf'", "--print-conf needs a corosync.conf")
+	}
+
+	name, text, err := p.machine().ReadCorosyncOrStdin(f.Config, p.in)
+	if err != nil {
+		return err
+	}
+	c, err := whatif.ReadCluster(name, text, nil, "")
+	if err != nil {
+		return err
+	}
+	if c, err = c.With(f.Changes); err != nil {
+		return err
+	}
+
+	_, err = p.out.Write(c.Text)
+	return err
 }
 
 // input converts the flags to a question.

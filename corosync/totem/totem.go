@@ -69,6 +69,15 @@ func (t Timeouts) Membership() time.Duration { return t.Token + t.Consensus }
 // timers.
 func (t Timeouts) SafeOutage() time.Duration { return t.Token * 15 / 100 }
 
+// SafeGap is SafeOutage for the timers of a link, on a ring around which the token takes some time. If knet needs several
+// lost pings to take the link down, it is the gap that leaves the link up, and the token time to be sent again.
+func (t Timeouts) SafeGap(l LinkTimeouts, round time.Duration) time.Duration {
+	staysUp := l.PingTimeout - 2*l.EffectiveInterval - round
+	arrives := t.Token - t.TokenRetransmit - t.Hold - 2*round
+
+	return max(t.SafeOutage(), min(staysUp, arrives))
+}
+
 // FatalOutage returns the shortest outage of the only link that always lost the token in these measurements: knet takes
 // the link down, and is slow to bring it up again.
 func (t Timeouts) FatalOutage() time.Duration { return t.Token * 40 / 100 }

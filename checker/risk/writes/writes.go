@@ -74,13 +74,13 @@ func alone(c model.Cluster, link int) model.Cluster {
 func pause(c model.Cluster, network func(*rand.Rand) totem.Network) time.Duration {
 	rng := rand.New(rand.NewPCG(1, 1))
 
-	runs := min(mostRuns, max(leastRuns, mostRuns*25/(len(c.Nodes)*len(c.Nodes))))
+	runs := runsFor(c)
 
 	pauses := make([]time.Duration, runs)
 	times := map[time.Duration]int{}
 	for k := range pauses {
 		if ring, err := c.Ring(network(rng), model.Settings{Rand: rng}); err == nil {
-			pauses[k] = longestPause(ring, c).Round(time.Second)
+			pauses[k] = longestPause(ring, c, proxmox.WatchdogTimeout).Round(time.Second)
 		}
 
 		// No further run can change the median then.
@@ -94,14 +94,18 @@ func pause(c model.Cluster, network func(*rand.Rand) totem.Network) time.Duratio
 	return pauses[runs/2]
 }
 
-// longestPause follows one write after the other. A write needs all nodes in service, and a rotation of the token
-// for each of its messages.
-func longestPause(ring *totem.Ring, c model.Cluster) (longest time.Duration) {
+func runsFor(c model.Cluster) int {
+	return min(mostRuns, max(leastRuns, mostRuns*25/(len(c.Nodes)*len(c.Nodes))))
+}
+
+// longestPause follows one write after the other, until a pause is long enough. A write needs all nodes in service, and a
+// rotation of the token for each of its messages.
+func longestPause(ring *totem.Ring, c model.Cluster, enough time.Duration) (longest time.Duration) {
 	needed := uint64(messages * len(c.Nodes))
 
 	var written time.Duration
 	var tokens uint64 // That many had been passed when the write was sent.
-	for now := tick; now <= runFor && longest < proxmox.WatchdogTimeout; now += tick {
+	for now := tick; now <= runFor && longest < enough; now += tick {
 		ring.Run(now)
 		longest = max(longest, now-written)
 

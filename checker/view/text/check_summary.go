@@ -112,6 +112,13 @@ func (s *summary) basis() {
 	if s.Check.Where != "" {
 		s.text(usual, "margin", long.margin())
 	}
+	if now := s.Last().Tolerance; now != nil {
+		text := now.LossText() + " loss on the last link"
+		if better := s.Recommendation.Tolerance; better != nil {
+			text += "; " + better.LossText() + " with the timers of 'quorumwatch advise'"
+		}
+		s.optional(minor, "tolerance", text)
+	}
 }
 
 // withoutFaults returns the short form of a text, which leaves out the present faults, if the verdict has named them.

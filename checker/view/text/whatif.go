@@ -58,6 +58,7 @@ func (a *answerWriter) settings() {
 		a.way()
 		a.weak()
 		a.proposals()
+		a.recommendation()
 	}
 	a.figures()
 	a.failures()
@@ -66,6 +67,7 @@ func (a *answerWriter) settings() {
 	a.tried()
 	if !a.isPlan() {
 		a.proposals()
+		a.recommendation()
 	}
 	if a.Check == nil { // check lists its notes among the limits
 		a.list("NOTES", slices.Concat(a.Notes, a.Last().Notes))
@@ -269,7 +271,7 @@ func (f figure) label() string {
 
 // figuresOf returns all rows for a setting. Unknown figures have no text.
 func figuresOf(s *whatif.Setting) []figure {
-	var votes, spare, linkGap, linkLost, gap, lost, losses, splits, downs, expected string
+	var votes, spare, linkGap, linkLost, gap, lost, losses, splits, downs, expected, stands string
 	if l := s.Layout; l != nil {
 		votes = fmt.Sprintf("%d, %d needed", l.Expected, l.Needed)
 		switch {
@@ -294,6 +296,9 @@ func figuresOf(s *whatif.Setting) []figure {
 	if s.Expected != nil {
 		expected = perHour(*s.Expected)
 	}
+	if s.Tolerance != nil {
+		stands = s.Tolerance.LossText()
+	}
 	return []figure{
 		{name: "votes", text: votes},
 		{name: "may fail", text: spare, detail: true},
@@ -310,6 +315,7 @@ func figuresOf(s *whatif.Setting) []figure {
 		{name: "with nodes lost", text: splits, detail: true},
 		{name: "links down per hour", text: downs, detail: true},
 		{name: "expected losses per hour", text: expected},
+		{name: "its last link may lose", text: stands},
 	}
 }
 

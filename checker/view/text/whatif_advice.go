@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
 // weak lists the weak points.
@@ -67,18 +68,47 @@ func (a *answerWriter) proposals() {
 		if a.isPlan() || len(a.Absent) > 0 {
 			continue // plan shows the effect of a change, advise how to make it
 		}
-		if p.Diff != "" {
-			a.Line("")
-		}
-		a.diff(p.Diff)
-		if len(p.Steps) > 0 {
-			a.Line("")
-		}
-		for i, step := range p.Steps {
-			a.Wrap(fmt.Sprintf("%3d.", i+1), 5, step.Text)
-			for _, command := range step.Commands {
-				a.Line("       %s", command)
-			}
+		a.procedure(p.Diff, p.Steps)
+	}
+}
+
+// procedure writes a change of corosync.conf, and the steps that apply it.
+func (a *answerWriter) procedure(diff string, steps []manual.Step) {
+	if diff != "" {
+		a.Line("")
+	}
+	a.diff(diff)
+	if len(steps) > 0 {
+		a.Line("")
+	}
+	for i, step := range steps {
+		a.Wrap(fmt.Sprintf("%3d.", i+1), 5, step.Text)
+		for _, command := range step.Commands {
+			a.Line("       %s", command)
 		}
 	}
+}
+
+// recommendation says how bad a line the cluster stands, and which timers raise that.
+func (a *answerWriter) recommendation() {
+	r := a.Recommendation
+	if r == nil {
+		return
+	}
+
+	a.Line("\nON A BAD LINE")
+	a.Wrap("  ", 2, r.Text)
+	if r.Change == "" {
+		return
+	}
+
+	for flag := range strings.SplitSeq(strings.ReplaceAll(r.Change, " --", " \\\n--"), "\n") {
+		a.Line("    %s", flag)
+	}
+	a.Wrap("  ", 2, r.Caution)
+	if a.isPlan() || len(r.Steps) == 0 {
+		a.Wrap("  ", 2, "'quorumwatch advise' prints the commands, while every node is a member")
+		return
+	}
+	a.procedure(r.Diff, r.Steps)
 }

@@ -1,0 +1,99 @@
+package writes
+
+import (
+	"math/rand/v2"
+	"slices"
+	"sort"
+	"strconv"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
+)
+
+// MostNodes is the size of the largest cluster with which Tolerance was compared on real daemons.
+const MostNodes = 16
+
+// jitter is the most that the line of Tolerance adds to the delay in each direction.
+const jitter = 70 * time.Millisecond
+
+// MostLoss is the highest Tolerance. With fast timers the model bears far more, but real daemons had long pauses at 25 %
+// that it does not have.
+const MostLoss = 0.15
+
+// losses are the figures that Tolerance can have, besides 0.
+var losses = []float64{0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.08, 0.10, 0.12, MostLoss}
+
+// Tolerance returns the loss up to which each link of a cluster counts as sound, when it carries the ring alone. The link
+// loses packets between the sites, or between two halves of the cluster if it has one site. delay returns the usual one of a path.
+func Tolerance(c model.Cluster, delay func(trace.Path) time.Duration) float64 {
+	c = c.WithGuests(nil) // They hardly change the result. Without them, a file and a running cluster have the same figure.
+	if !slices.ContainsFunc(c.Nodes, func(n model.Node) bool { return n.Site != c.Nodes[0].Site }) {
+		for k := range c.Nodes {
+			c.Nodes[k].Site = strconv.Itoa(2 * k / len(c.Nodes))
+		}
+	}
+
+	lines := linesBetweenSites(c, delay)
+	borne, judged := losses, map[totem.LinkTimeouts]bool{}
+
+	for _, link := range c.Links {
+		if judged[link.Timeouts] {
+			continue
+		}
+		judged[link.Timeouts] = true
+
+		// A loss that is borne takes longest to show, so the highest one is tried first.
+		tooBad := func(k int) bool { return pauses(alone(c, link.Number), lines, borne[k]) }
+		if last := len(borne) - 1; tooBad(last) {
+			borne = borne[:sort.Search(last, tooBad)]
+		}
+		if len(borne) == 0 {
+			return 0
+		}
+	}
+
+	return borne[len(borne)-1]
+}
+
+// linesBetweenSites returns a line with jitter for each pair of nodes at two sites. It has the delay of their slowest link,
+// without the small differences that the jitter hides.
+func linesBetweenSites(c model.Cluster, delay func(trace.Path) time.Duration) (lines model.Lines) {
+	const coarse = 10 * time.Millisecond
+
+	for paths := range slices.Chunk(c.Paths(), len(c.Links)) {
+		if from, to := c.Ends(paths[0]); from.Site == to.Site {
+			continue
+		}
+
+		var least time.Duration
+		for _, p := range paths {
+			least = max(least, delay(p).Round(coarse))
+		}
+		lines = append(lines, model.Line{Paths: paths, Process: model.Process{Delay: model.Delay{Usual: least + jitter/2, P99: least + jitter}}})
+	}
+
+	return lines
+}
+
+// pauses reports whether most runs have a pause of Cleared or more, if all lines have a loss. Just below the Border, one
+// run in twelve has a fence.
+func pauses(c model.Cluster, lines model.Lines, loss float64) bool {
+	for k := range lines {
+		lines[k].Process.Loss = loss
+	}
+
+	rng := rand.New(rand.NewPCG(1, 1))
+	most := runsFor(c) / 2
+
+	var good, bad int
+	for good <= most && bad <= most {
+		if ring, err := c.Ring(lines.Network(c, rng), model.Settings{Rand: rng}); err == nil && longestPause(ring, c, Cleared) < Cleared {
+			good++
+		} else {
+			bad++
+		}
+	}
+	return bad > most
+}
