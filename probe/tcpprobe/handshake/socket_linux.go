@@ -145,6 +145,9 @@ func (s *socket) repeated() int {
 	return int(info.Total_retrans)
 }
 
+// answerEvery is how often Linux answers a further SYN for a half-open connection (tcp_invalid_ratelimit).
+const answerEvery = 500 * time.Millisecond
+
 // withdraw closes the socket, and makes the server's kernel forget its half of the handshake. Closing sends nothing, so
 // that half would stay for a second, and corosync-qnetd listens with room for only ten.
 //
@@ -161,11 +164,23 @@ func (s *socket) withdraw() {
 	if err != nil {
 		return
 	}
-	defer again.close()
 
 	// The port is never free in between. Otherwise another client could get it, and the reset.
-	if unix.Bind(again.fd, local) == nil {
-		s.close()
+	if unix.Bind(again.fd, local) != nil {
+		again.close()
+		return
+	}
+	send := func() {
 		_ = again.connect()
+		again.close()
+	}
+
+	// After a repeated SYN the server ignores ours for a moment. It would also ignore a new probe from this port.
+	repeated := s.repeated() > 0
+	s.close()
+	if repeated {
+		time.AfterFunc(answerEvery, send)
+	} else {
+		send()
 	}
 }
