@@ -33,11 +33,13 @@ type Input struct {
 	Views         []PeerView    // newest of each peer, any order
 	Host          HostPauses
 	Counters      []counters.Counter // of this host that rose in the last 10 s (counters.Rises)
+	JobRates      map[int]int64      // what its jobs send through the ports of each link, in KiB/s
 	Probing       Probing
 	Margin        *Margin                // from the virtual token, a moment old; nil: no simulation runs
 	Forecast      *Forecast              // the newest; nil: none yet
 	Expected      map[string]*Forecast   // by key of an incident: the forecast if it stays as it is
 	Writes        *writes.Answer         // whether HA bears each link alone; nil: not known
+	Tolerance     *Tolerance             // nil: not known
 	LossAnalysis  *incident.LossAnalysis // of the lines in the record; nil: none yet
 	Measured      []incident.Measurement // times and counts of loss and queues, from the record
 	Proxmox       proxmox.Snapshot       // state of Proxmox VE; the zero value: unknown

@@ -10,45 +10,25 @@ import (
 
 // This file words the steps for a link that is too bad for HA.
 
-const priceOfDisarming = "The guests keep running, but HA recovers none"
-
-// onLastLink words the emergency step. HA cannot be disarmed before its timers are set, because that takes writes, too.
+// onLastLink words the repair of a last link that is too bad. The emergency step is no part of it: that is for somebody
+// who is logged in.
 func (in InstructionWords) onLastLink() (w wording) {
 	if in.Action != incident.ActionRelieveRing {
 		return wording{}
 	}
-
-	when := "at once"
 	if in.Queue.Full() {
-		w, when = in.limitTraffic().closed(), "if that does not help at once"
+		w = in.limitTraffic().closed()
 	}
 
-	disarm, arm := in.disarming()
-	switch r := in.Relief; {
-	case r == nil || r.Apply == "" || len(r.Lacking) == 0:
-		w = w.then("%s, disarm HA: %s", when, disarm)
-	case len(r.Set) == 0:
-		w = w.then("%s, on every node, run `%s`", when, r.Apply).then("then disarm HA: %s", disarm)
-	default:
-		w = w.then("%s, on %s, run `%s`", when, ListAllNodes(r.Lacking), r.Apply).then("then disarm HA: %s", disarm)
-	}
-
-	repair := PathsText(in.Target).String()
+	bad := PathsText(in.Target).String()
 	switch {
 	case len(in.Down) > 0:
-		repair = in.deadLinks() + ", and only then " + repair
+		return w.then("at once, repair %s", in.deadLinks()).then("only then work on %s", bad)
 	case in.Target.Link != incident.AllLinks:
-		repair = "the other link, and only then " + repair
+		return w.then("at once, repair the other link").then("only then work on %s", bad)
 	}
 
-	w = w.then("repair %s", repair).note("This can come too late")
-	if in.Relief == nil {
-		return w.note("%s. After the repair, %s", priceOfDisarming, arm)
-	}
-
-	return w.note("%s, and Corosync takes longer to notice a failed node", priceOfDisarming).
-		note("Do not reload Corosync: that discards the timers").
-		note("After the repair, run `%s` on every node. To arm HA, %s", in.Relief.Undo, arm)
+	return w.then("at once, repair %s", bad)
 }
 
 // withDisarm adds the step that protects the nodes while another link carries the ring.
@@ -57,14 +37,15 @@ func (in InstructionWords) withDisarm(w wording) wording {
 		return w
 	}
 
-	disarm, arm := in.disarming()
+	disarm, arm := Disarming(in.HAVersion)
 
-	return w.closed().then("if that takes long, disarm HA while the other link works: %s. %s. After the repair, %s", disarm, priceOfDisarming, arm)
+	return w.closed().then("if that takes long, disarm HA while the other link works: %s. "+
+		"The guests keep running, but HA recovers none. After the repair, %s", disarm, arm)
 }
 
-// disarming words proxmox.DisarmSteps in two clauses.
-func (in InstructionWords) disarming() (disarm, arm string) {
-	if proxmox.HasDisarm(in.HAVersion) == Yes {
+// Disarming words proxmox.DisarmSteps in two clauses.
+func Disarming(haVersion string) (disarm, arm string) {
+	if proxmox.HasDisarm(haVersion) == Yes {
 		return fmt.Sprintf("run `%s` on one node", proxmox.DisarmHA(placement.Freeze)), fmt.Sprintf("run `%s` on one node", proxmox.ArmHA)
 	}
 

@@ -22,10 +22,7 @@ func (in InstructionWords) onProtection() wording {
 	case incident.ActionRepairReplication:
 		return step("repair the error that `%s` shows on %s", in.Command, nodes)
 	case incident.ActionEndRelief:
-		if in.Relief == nil { // This node does not know its own timers.
-			return step("undo the emergency step: `quorumwatch status` on %s shows how", nodes)
-		}
-		return step("undo the emergency step: run `%s` on %s", in.Relief.Undo, nodes)
+		return step("undo the emergency step: `quorumwatch status` on %s shows the command", nodes)
 	}
 
 	return wording{}

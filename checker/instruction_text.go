@@ -345,6 +345,10 @@ func (in InstructionWords) mitigationStep() string {
 
 	setting := format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore)
 
+	if in.Cure.ForHA {
+		return "while the other link works, " + setting + ", with which HA stands this: `quorumwatch advise` prints the commands"
+	}
+
 	return "if you cannot repair it today, " + setting + ": `quorumwatch advise` shows how to change corosync.conf"
 }
 

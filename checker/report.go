@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -41,7 +42,8 @@ type Report struct {
 	HA        *HA              `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
 	Proxmox   *ProxmoxView     `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
 	Margin    Margin           `json:"margin"`
-	Forecast  *Forecast        `json:"forecast,omitempty"` // expected losses on this network; absent until the first forecast
+	Forecast  *Forecast        `json:"forecast,omitempty"`  // expected losses on this network; absent until the first forecast
+	Tolerance *Tolerance       `json:"tolerance,omitempty"` // absent: unknown, or some member runs other settings than corosync.conf has
 	Probes    Probes           `json:"probes"`
 	Incidents []Incident       `json:"incidents"`         // open ones, worst first, then newest first
 	Outage    *incident.Outage `json:"outage,omitempty"`  // the present one, or else the last
@@ -51,6 +53,14 @@ type Report struct {
 	Silence   *Silence         `json:"silence,omitempty"`
 	Findings  []Finding        `json:"findings"` // worst first
 	Severity  Severity         `json:"severity"` // of the worst incident, or finding that belongs to none
+}
+
+// Tolerance is what the cluster stands on its last link.
+type Tolerance struct {
+	whatif.Tolerance
+
+	// Recommended is what it would stand with the recommended timers. It is nil if there are none to add.
+	Recommended *whatif.Tolerance `json:"recommended,omitempty"`
 }
 
 // SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new
@@ -366,6 +376,7 @@ func (r *Report) Queues() []mesh.Queue {
 		q := mesh.Queue{
 			Link: p.Link, Wait: p.Queue.Wait.Duration(), Own: p.Queue.AtPort(), Port: p.Queue.Port,
 			Task: p.Queue.Task, TaskFor: p.Queue.TaskFor.Duration(),
+			Load: string(p.Queue.Traffic.Load), Rate: uint32(p.Queue.Traffic.Rate),
 		}
 		switch k := slices.IndexFunc(all, func(o mesh.Queue) bool { return o.Link == q.Link }); {
 		case k < 0:

@@ -37,6 +37,9 @@ type ClusterStatus struct {
 	Instruction incident.Instruction `json:"instruction,omitzero"`
 	Advice      format.Text          `json:"advice,omitzero"`
 
+	// Emergency is the emergency step while it is needed, and then the way back from it. No message has it.
+	Emergency *Emergency `json:"emergency,omitempty"`
+
 	// Next has the failures, the worst first. It is empty while this node has no quorum or its membership is changing.
 	Next       []NextFailure `json:"next"`
 	SpareNodes int           `json:"spare_nodes"` // how many arbitrary nodes may certainly fail at once
@@ -74,6 +77,12 @@ type Cabling struct {
 	Faults   []PortFault `json:"faults,omitempty"`
 
 	Users *LinkUsers `json:"users,omitempty"` // absent: the agent does not tell
+}
+
+// Emergency is a step for somebody who is logged in to a node.
+type Emergency struct {
+	Text    format.Text `json:"text"`
+	Command string      `json:"command,omitempty"` // one line for a shell, which reaches all nodes that need it
 }
 
 // Parts of a Standing that package whatif defines.

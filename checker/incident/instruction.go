@@ -59,9 +59,6 @@ type Instruction struct {
 	Disarm    bool   `json:"disarm,omitempty"`
 	HAVersion string `json:"ha_version,omitempty"`
 
-	// Relief has the commands of ActionRelieveRing and ActionEndRelief.
-	Relief *Relief `json:"relief,omitempty"`
-
 	// Avoid is what must not be done meanwhile.
 	Avoid Caution `json:"avoid,omitempty"`
 
@@ -73,16 +70,6 @@ type Instruction struct {
 
 	// Deadline is the time from the Report until the action comes too late for one of them. It is nil if that is unknown.
 	Deadline *format.Seconds `json:"deadline,omitempty"`
-}
-
-// Relief is the emergency step for the present timers of a cluster. Its commands are lines for a shell.
-type Relief struct {
-	Apply string `json:"apply,omitempty"`
-	Undo  string `json:"undo"`
-
-	// Set are the members that have the step's timers, and Lacking those that do not.
-	Set     []model.NodeRef `json:"set,omitempty"`
-	Lacking []model.NodeRef `json:"lacking,omitempty"`
 }
 
 // Command is a program and its arguments.
@@ -169,7 +156,7 @@ const (
 	ActionReviveHA       Action = "revive-ha" // free a daemon that waits for /etc/pve, or start it
 	ActionReadManagerLog Action = "read-manager-log"
 	ActionOfferNode      Action = "offer-node"   // bring the nodes back, or let the rules allow another one
-	ActionRelieveRing    Action = "relieve-ring" // run Corosync with timers that bear the paths of the target, and then disarm HA
+	ActionRelieveRing    Action = "relieve-ring" // the paths of the target are the last ones, and too bad for HA: repair the others first
 	ActionClearError     Action = "clear-error"  // disable the guest, repair it, and start it
 )
 

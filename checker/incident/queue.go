@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // Queue is a queue in which Corosync's packets wait.
@@ -32,11 +33,38 @@ type Queue struct {
 	// TaskFor is how long Task has run.
 	TaskFor format.Seconds `json:"task_for,omitempty"`
 
+	// Traffic is what jobs have sent into it while it was full, if that was measured.
+	Traffic Traffic `json:"traffic,omitzero"`
+
 	// HadLoad says that the queue of an incident has been at a port, or has had a Task.
 	HadLoad bool `json:"had_load,omitempty"`
 
 	// Jitters says that the wait differs much from one packet to the next.
 	Jitters bool `json:"jitters,omitempty"`
+}
+
+// Traffic is the rate at which jobs have sent into a full queue, and so the most that its line or port carries for them.
+type Traffic struct {
+	Load proxmox.Load `json:"load"`
+	Node uint32       `json:"node"` // In an incident, all nodes at its site count.
+	Rate float64      `json:"rate"` // in KiB/s
+
+	samples int
+}
+
+// With returns the mean after one more measurement, which may be zero. Another kind of job begins a new mean.
+func (t Traffic) With(newest Traffic) Traffic {
+	switch {
+	case newest.Rate == 0:
+		return t
+	case newest.Load != t.Load:
+		t = Traffic{}
+	}
+
+	newest.samples = t.samples + 1
+	newest.Rate = t.Rate + (newest.Rate-t.Rate)/float64(newest.samples)
+
+	return newest
 }
 
 // Loaded reports whether there is a sign that traffic fills the queue. Without one, only the wait is known.

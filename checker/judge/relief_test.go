@@ -1,6 +1,7 @@
 package judge_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -22,13 +23,16 @@ func relieve(s *scene) {
 }
 
 func TestForgottenEmergencyStep(t *testing.T) {
-	const undo = "run `corosync-cmapctl -d totem.miss_count_const` on a1"
+	const undo = "undo the emergency step: `quorumwatch status` on a1"
 
 	s := newHAScene(t)
 	relieve(s.scene)
 	s.pass(5 * time.Second)
 	if f, _ := s.finding("emergency-timers:corosync"); !strings.Contains(f.Advice, undo) || !strings.Contains(s.title(), "emergency timers are set on a1") {
 		t.Errorf("%s: %+v", s.title(), f)
+	}
+	if e := s.last.Standing.Emergency; e == nil || !regexp.MustCompile(`^for n in a1=\S+; do ssh .* 'corosync-cmapctl -d totem.miss_count_const' &`).MatchString(e.Command) {
+		t.Errorf("the way back is %+v", e)
 	}
 
 	s.leap(time.Hour)

@@ -49,6 +49,7 @@ func buildReport(
 		Proxmox:   buildProxmoxView(f),
 		Margin:    buildMargin(f),
 		Forecast:  f.In.Forecast,
+		Tolerance: f.In.Tolerance,
 		Probes:    checker.Probes{Authenticated: !f.In.Probing.Unauthenticated, Drops: slices.Clone(f.In.Probing.Drops)},
 		Incidents: worstFirst(open, conditions.Open),
 		Noted:     noted,

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -54,7 +55,12 @@ func buildTimeouts(f *facts.Facts) checker.Timeouts {
 		return checker.Timeouts{}
 	}
 
-	timeouts := model.TimeoutsOf(f.In.Cluster.Timeouts)
+	links := make([]totem.LinkTimeouts, len(f.In.Cluster.Links))
+	for k, l := range f.In.Cluster.Links {
+		links[k] = l.Timers
+	}
+
+	timeouts := model.TimeoutsOf(f.In.Cluster.Timeouts, links...)
 	timeouts.From = f.In.Cluster.TimeoutsFrom
 
 	return timeouts

@@ -35,6 +35,7 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 		Summary:     words.Summary,
 		Lapses:      found.lapses,
 		Instruction: instruction,
+		Emergency:   describe.Emergency(f),
 		Next:        []checker.NextFailure{},
 		Reserves:    facts.Reserves(f),
 		Present:     next.Present,

@@ -7,6 +7,7 @@ const (
 	CodeSiteDecides         = "site-decides"
 	CodeLinksOnePort        = "links-one-port"
 	CodeLinksOneNetwork     = "links-one-network"
+	CodeDeviceOdd           = "qdevice-odd"
 	CodeDeviceInside        = "qdevice-inside"
 	CodeDeviceNear          = "qdevice-near"
 	CodeCorosyncVersion     = "corosync-version"

@@ -130,7 +130,7 @@ var quorumRules = []Rule{
 		},
 	},
 	{
-		Code:  "qdevice-odd",
+		Code:  CodeDeviceOdd,
 		Finds: "the cluster has a QDevice and an odd number of nodes",
 		Why:   "With an odd number of nodes the device has one vote less than all nodes together. If it fails, the loss of a single node costs quorum.",
 		Fix:   "remove the device, or add a node and set it up again",

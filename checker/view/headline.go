@@ -129,3 +129,12 @@ func (h Headline) says(advice string) bool {
 
 	return advice == h.instruction || slices.Contains(h.details, advice) || ofLapse
 }
+
+// Emergency returns the sentences about the emergency step, and its line for a shell. Both may be empty.
+func (h Headline) Emergency() (text, command string) {
+	if s := h.report.Standing; s != nil && s.Emergency != nil {
+		return Sentence(s.Emergency.Text.String()), format.Plain(s.Emergency.Command)
+	}
+
+	return "", ""
+}

@@ -50,6 +50,12 @@ type Measured struct {
 	// Recommend is as in Input.
 	Recommend bool
 
+	// Jobs is as in Input.
+	Jobs []JobLimit
+
+	// Advisories are an agent's other findings that ask for a change. They are listed, and leave the Answer alone.
+	Advisories []finding.Finding
+
 	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
 	PeerFlags string
 }
@@ -83,15 +89,10 @@ type Checked struct {
 	Routes     []string          `json:"routes"`
 	Load       []string          `json:"load"`
 	Findings   []finding.Finding `json:"findings"`
-
-	// Decisive is the name of the limit that the answer follows from. It is empty if the answer has another ground.
-	Decisive string `json:"-"`
+	Todo       []Todo            `json:"todo"`
 
 	// Steps are the parts of Report.Next.
 	Steps []NextStep `json:"-"`
-
-	// StateWithoutFaults is Report.State for a reader who knows the present faults. It is set if they need a repair.
-	StateWithoutFaults string `json:"-"`
 }
 
 // Limit is one requirement, and whether it is met.
@@ -101,8 +102,9 @@ type Limit struct {
 	Text   string `json:"text"`
 	Cure   string `json:"cure,omitempty"` // change that would make it pass; "" with Fail: no configuration does
 
-	// WithoutFaults is Text for a reader who knows the present faults. It is set if Text names them.
-	WithoutFaults string `json:"-"`
+	// If Text names the present faults, rest is its other part, and onlyFaults says that the limit would pass without them.
+	rest       string
+	onlyFaults bool
 }
 
 // Status of a limit.
@@ -150,6 +152,7 @@ func Check(in Measured) (*Report, error) {
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated, question.Recommend = in.Cure, in.Tolerated, in.Recommend
+	question.Jobs = in.Jobs
 	if c.hasCure() {
 		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Cure }
 	}
@@ -182,11 +185,8 @@ func Check(in Measured) (*Report, error) {
 		c.Check.First = first.Name
 	}
 
-	if v.limit != nil {
-		c.Check.Decisive = v.limit.Name
-	}
-
 	c.word(v)
+	c.Check.Todo = c.todo(v)
 
 	return c.Report, nil
 }

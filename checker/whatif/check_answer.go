@@ -115,10 +115,6 @@ func (c *check) word(v checkVerdict) {
 	for _, step := range c.Check.Steps {
 		c.Next = append(c.Next, step.sentence())
 	}
-
-	if last := c.Last(); last.needsRepair() {
-		c.Check.StateWithoutFaults = stateWithoutFaults(c.Observer, last.Layout.Missing)
-	}
 }
 
 // wordVerdict returns the answer in a sentence, and the steps that follow from its ground.

@@ -64,7 +64,7 @@ func (c *check) presentLimits() {
 
 		switch {
 		case (linkFault || voteFault) && faults != "":
-			l.WithoutFaults = l.Text
+			l.rest, l.onlyFaults = l.Text, l.Status == Pass
 			l.Text = faults + "; " + l.Text
 			l.Cure = "repair that, and check again"
 			if l.Status == Pass {
@@ -271,16 +271,24 @@ func (c *check) weak(l Limit, fallback string) Limit {
 	return l
 }
 
-// cure returns a proposal that removes a weak point of a limit, or "".
+// cure words the proposalFor a limit, or returns "".
 func (c *check) cure(limit string) string {
+	if p := c.proposalFor(limit); p != nil {
+		return p.Text + " (" + p.Change + ")"
+	}
+	return ""
+}
+
+// proposalFor returns a proposal that removes a weak point of a limit, or nil.
+func (c *check) proposalFor(limit string) *Proposal {
 	for _, w := range c.Last().Weak {
-		for _, p := range c.Proposals {
+		for k, p := range c.Proposals {
 			if w.Limit == limit && slices.Contains(p.Cures, w.Name) {
-				return p.Text + " (" + p.Change + ")"
+				return &c.Proposals[k]
 			}
 		}
 	}
-	return ""
+	return nil
 }
 
 // config checks the findings of package lint.

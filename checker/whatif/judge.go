@@ -42,6 +42,9 @@ type Input struct {
 	// Propose then asks for other timers only if the record costs the token.
 	Tolerated []string
 
+	// Jobs has the limits that jobs need. If one of them has filled a line during Trace, Propose tries no timers.
+	Jobs []JobLimit
+
 	// HAVersion is that of pve-ha-manager, which the steps of a proposal fit; "" if it is unknown.
 	HAVersion string
 
@@ -91,7 +94,7 @@ func Judge(in Input) (*Report, error) {
 
 // answer returns all of the Report that its Answer rests on.
 func (j *judge) answer(in Input) (*Report, error) {
-	r := &Report{Schema: Schema}
+	r := &Report{Schema: Schema, Jobs: in.Jobs}
 	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || in.Network.impaired()) {
 		return nil, refuse("the model of the token supports only knet; 'quorumwatch plan' without --loss examines votes and failures", "totem.transport is %s",
 			in.Cluster.Conf.Transport)
@@ -151,6 +154,12 @@ func (j *judge) answer(in Input) (*Report, error) {
 	if in.Propose && in.Fault != nil {
 		return r, j.proposeCure(r)
 	}
+
+	filler := in.filler()
+	if in.Propose && filler != nil && !in.Failures {
+		r.answerWithLimit(filler)
+		return r, nil
+	}
 	if in.Propose && in.Measuring && !in.tolerates(last) {
 		r.awaitMeasurement()
 	}
@@ -173,8 +182,10 @@ func (j *judge) answer(in Input) (*Report, error) {
 				return nil, err
 			}
 		}
-		if err := j.proposeTimers(r, last); err != nil {
-			return nil, err
+		if filler == nil {
+			if err := j.proposeTimers(r, last); err != nil {
+				return nil, err
+			}
 		}
 	}
 

@@ -236,15 +236,6 @@ func (l *layout) stateWords(source string) string {
 	return "assumed: " + state + "; all else works"
 }
 
-// stateWithoutFaults is stateWords for a state with faults, but leaves them out. missing says what is not known.
-func stateWithoutFaults(source string, missing []string) string {
-	if source == "" {
-		return strings.Join(slices.Concat([]string{"assumed"}, missing, []string{"all else works"}), "; ")
-	}
-
-	return strings.Join(slices.Concat([]string{observedBy(source)}, missing), "; ")
-}
-
 func observedBy(source string) string { return "the present one, according to " + source }
 
 // linkDown says where a link is down. "Down to site b" would mean something else.

@@ -1,11 +1,13 @@
 package whatif
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
@@ -163,6 +165,9 @@ func (j *judge) proposeLayout(r *Report, now *Setting) error {
 		s.Timers.Freeze = format.Seconds(changed.Freeze())
 		err = s.failAll(&changed, j.Armed, false)
 		weak := j.weakPoints(&s)
+		if hasWeak(weak, lint.CodeDeviceOdd) && !hasWeak(now.Weak, lint.CodeDeviceOdd) {
+			return nil, errors.New("the next advice would be to undo it")
+		}
 		if hasWeak(weak, longFreeze) && !hasWeak(now.Weak, longFreeze) { // nodes and devices add to it
 			weak = append(weak, WeakPoint{Name: longFreeze, layout: true})
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -34,9 +35,14 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 			}
 		}
 	}
+	round, err := j.healthyRound(c)
+	if err != nil {
+		return err
+	}
+
 	var best *Proposal
 	losses := now.losses()
-	for _, x := range c.timers(j.record) {
+	for _, x := range c.timers(j.record, round) {
 		s := Setting{Name: x.String(), Weak: []WeakPoint{}}
 		changed, err := c.With(x.Changes)
 		if err != nil {
@@ -127,9 +133,9 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	return err
 }
 
-// timers returns other settings of Corosync's timers, the cheapest first. A faster heartbeat of knet costs a few small packets, more
-// retransmits cost nothing else, and a longer token delays every new membership.
-func (c *Cluster) timers(r *record) (out []candidate) {
+// timers returns other settings of Corosync's timers, the cheapest first. The recommended ones cost a few small packets,
+// and a longer token delays every new membership. round is the time of the token around the healthy ring.
+func (c *Cluster) timers(r *record, round time.Duration) (out []candidate) {
 	written, token, defaultToken := c.Conf.Totem, c.Timeouts.Token, totem.Params{}.Timeouts().Token
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	tokenOf := func(base time.Duration) candidate { // configured timers that would contradict it are reset to their defaults
@@ -148,7 +154,10 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		if written.TokenRetransmit > derived.TokenRetransmit {
 			x.Set = append(x.Set, "totem.token_retransmit=")
 		}
-		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingInterval > totem.HeartbeatTick }) {
+		if c.pingsFast() {
+			return x
+		}
+		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingInterval > 0 }) {
 			x.Set = append(x.Set, "totem.interface.*.knet_ping_interval=")
 		}
 		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingTimeout > 0 }) {
@@ -156,8 +165,13 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		}
 		return x
 	}
-	fast := set("knet pings every "+ms(totem.HeartbeatTick)+" ms", "totem.interface.*.knet_ping_interval="+ms(totem.HeartbeatTick))
-	retransmits := set("10 token retransmits", "totem.token_retransmits_before_loss_const=10")
+	tolerant := func(x candidate) candidate { // These timers follow the token.
+		changed, err := c.With(x.Changes)
+		if edits := changed.tolerantTimers(round); err == nil && len(edits) > 0 {
+			return x.and(set("set "+format.TolerantTimers, edits...))
+		}
+		return x
+	}
 	base := cmp.Or(written.Token, defaultToken)
 	if c.Freeze() > proxmox.MaxFreeze {
 		if written.Consensus > 0 {
@@ -177,7 +191,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 			out = append(out, tokenOf(defaultToken).and(coefficient))
 		}
 		for _, x := range out { // for a network that also loses packets
-			out = append(out, x.and(fast), x.and(fast).and(retransmits))
+			out = append(out, tolerant(x))
 		}
 		return out
 	}
@@ -189,15 +203,15 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}
-	pings, last := []candidate{fast}, time.Duration(0)
+	recommended := tolerant(candidate{})
+	out = append(out, recommended)
+	recommended.Set = withoutPingTimeout(recommended.Set)
+	last := time.Duration(0)
 	for _, want := range []time.Duration{token / 3, token, 2 * token} {
 		if timeout := max(want.Round(totem.HeartbeatTick), 3*totem.HeartbeatTick); timeout > last {
-			pings, last = append(pings, fast.and(set("timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout)))), timeout
+			other := set("knet_ping_timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout))
+			out, last = append(out, recommended.and(other)), timeout
 		}
-	}
-	out = append(append(out, pings...), retransmits)
-	for _, x := range pings {
-		out = append(out, x.and(retransmits))
 	}
 	longer := []time.Duration{token * 3 / 2, token * 2, token * 3}
 	if r != nil {
@@ -209,7 +223,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		const step = 500 * time.Millisecond
 		b := max((want-(token-base)+step-1)/step*step, defaultToken) // a shorter one may be a weak point for lint
 		if b > last {
-			out, last = append(out, tokenOf(b), tokenOf(b).and(fast), tokenOf(b).and(fast).and(retransmits)), b
+			out, last = append(out, tokenOf(b), tolerant(tokenOf(b))), b
 		}
 	}
 	return out

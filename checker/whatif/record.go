@@ -106,7 +106,7 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 		if loss := float64(l) / float64(max(k, 1)); worst[p.Link].From == "" || loss > worst[p.Link].Loss {
 			worst[p.Link] = Loss{r.cluster.Name(p.From), r.cluster.Name(p.To), p.Link, loss}
 		}
-		r.usual[p] = model.Process{Delay: model.Delay{Usual: usualDelay(s)}}
+		r.usual[p] = model.Process{Delay: model.Delay{Usual: delayQuantile(s, 0.5)}}
 	}
 	if len(copied.Paths) == 0 {
 		return nil, ErrOtherPaths
@@ -153,8 +153,8 @@ func unmeasured(c *Cluster, t *trace.Trace) (names []string) {
 	return names
 }
 
-// usualDelay returns the median of a few hundred samples spread over a series.
-func usualDelay(s *trace.Series) time.Duration {
+// delayQuantile returns a quantile below 1 of a few hundred samples spread over a series.
+func delayQuantile(s *trace.Series, q float64) time.Duration {
 	delays := []time.Duration{}
 	for slot := s.First(); slot < s.Next(); slot += max(1, (s.Next()-s.First())/500) {
 		if v := s.At(slot); v.State == trace.Arrived {
@@ -165,7 +165,7 @@ func usualDelay(s *trace.Series) time.Duration {
 		return withinSite / 2
 	}
 	slices.Sort(delays)
-	return delays[len(delays)/2]
+	return delays[int(q*float64(len(delays)))]
 }
 
 // unknownAmidLosses returns the unknown stretches of up to most slots that lie between losses of three slots or more, as lost ones.

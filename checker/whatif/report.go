@@ -1,6 +1,10 @@
 package whatif
 
-import "github.com/quorumwatch/quorumwatch/internal/format"
+import (
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
 
 // Schema is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning.
 const Schema = 5
@@ -24,6 +28,9 @@ type Report struct {
 
 	// Recommendation is absent if the question did not ask for it, or the model does not apply.
 	Recommendation *Recommendation `json:"recommendation,omitempty"`
+
+	// Jobs has the bandwidth limits that jobs need.
+	Jobs []JobLimit `json:"job_limits,omitempty"`
 
 	// Absent are the nodes that must be members again before corosync.conf is changed.
 	Absent []string `json:"absent,omitempty"`
@@ -49,3 +56,23 @@ func (answers) Words() []string { return []string{"good", "change", "bad", "unkn
 
 // Last returns the setting that the answer is about.
 func (r *Report) Last() *Setting { return &r.Settings[len(r.Settings)-1] }
+
+// Label returns the answer as a word that begins its text. A good one is a question while the sites are unknown, because
+// people stop reading at GOOD.
+func (r *Report) Label() string {
+	if r.Answer == Good && r.LacksSites() {
+		return "SITES?"
+	}
+
+	return strings.ToUpper(r.Answer.String())
+}
+
+// LacksSites reports whether failures were examined, but not that of a site, because the sites are unknown.
+func (r *Report) LacksSites() bool {
+	if len(r.Settings) == 0 {
+		return false
+	}
+
+	l := r.Last().Layout
+	return l != nil && len(l.Nodes) > 1 && l.Nodes[0].Site == ""
+}

@@ -99,7 +99,7 @@ type Timers struct {
 func timersOf(c *Cluster, network paths) Timers {
 	best := c.Preferred()
 	return Timers{
-		Timeouts: model.TimeoutsOf(c.Timeouts), Freeze: format.Seconds(c.Freeze()),
+		Timeouts: model.TimeoutsOf(c.Timeouts, best.Timeouts), Freeze: format.Seconds(c.Freeze()),
 		PingInterval: format.Seconds(best.Timeouts.EffectiveInterval), PingTimeout: format.Seconds(best.Timeouts.PingTimeout),
 		Round: format.Seconds(network.round(c, best.Number)),
 	}

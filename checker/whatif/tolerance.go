@@ -2,12 +2,11 @@ package whatif
 
 import (
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -26,11 +25,8 @@ type Tolerance struct {
 
 // LossText returns the loss in words, such as "about 5 %".
 func (t *Tolerance) LossText() string {
-	switch t.Loss {
-	case 0:
+	if t.Loss == 0 {
 		return "less than 1 %"
-	case writes.MostLoss:
-		return fmt.Sprintf("at least %.0f %%", 100*t.Loss)
 	}
 	return fmt.Sprintf("about %.0f %%", 100*t.Loss)
 }
@@ -81,14 +77,19 @@ func (j *judge) addTolerance(r *Report) error {
 	return j.recommend(r, now)
 }
 
-// findTolerance leaves the Tolerance of a setting nil if the model does not apply to it. It knows only the watchdog of Proxmox VE.
+// wasMeasured reports whether clusters of this kind were measured. Those had knet, and the watchdog of Proxmox VE.
+func (c *Cluster) wasMeasured() bool {
+	return len(c.Nodes) >= 2 && len(c.Nodes) <= writes.MostNodes && c.Conf.Transport == "knet" && c.Watchdog == 0
+}
+
+// findTolerance leaves the Tolerance of a setting nil if the model does not apply to it.
 func (j *judge) findTolerance(s *Setting) error {
 	c := s.cluster
-	if len(c.Nodes) < 2 || len(c.Nodes) > writes.MostNodes || c.Conf.Transport != "knet" || c.Watchdog > 0 || !s.Timers.circulates() {
+	if !c.wasMeasured() || !s.Timers.circulates() {
 		return nil
 	}
 
-	network, err := j.network(c)
+	network, err := j.healthyNetwork(c)
 	if err != nil {
 		return err
 	}
@@ -108,17 +109,12 @@ func (j *judge) findTolerance(s *Setting) error {
 func (j *judge) recommend(r *Report, now *Setting) error {
 	c, advice := now.cluster, r.Recommendation
 
-	network, err := j.network(c)
+	round, err := j.healthyRound(c)
 	if err != nil {
 		return err
 	}
 
-	var round time.Duration
-	for _, l := range c.Links {
-		round = max(round, network.round(c, l.Number))
-	}
-
-	changes := Changes{Set: c.tolerantTimers(round)}
+	changes := Changes{Set: c.recommendedTimers(round)}
 	if len(changes.Set) == 0 {
 		advice.Text += "; it has the recommended timers"
 		return nil
@@ -156,7 +152,7 @@ func (j *judge) tryTolerant(s *Setting, changes Changes, now *Setting) (refused 
 		return err.Error(), nil
 	}
 
-	network, err := j.network(&changed)
+	network, err := j.healthyNetwork(&changed)
 	if err != nil {
 		return "", err
 	}
@@ -179,44 +175,38 @@ func (j *judge) tryTolerant(s *Setting, changes Changes, now *Setting) (refused 
 	return "", nil
 }
 
-// The recommended timers. docs/figures.md has their trials, and their price.
-const (
-	tolerantRetransmit = 100 * time.Millisecond // It grows in steps of retransmitStep for a slow ring.
-	retransmitStep     = 50 * time.Millisecond
-	tolerantMissCount  = 2
-)
-
-// tolerantTimers returns the edits that give a cluster the recommended timers, for a token that takes some time around
-// the ring. It leaves the timers alone that are as tolerant already, and never changes the time of a new membership.
-func (c *Cluster) tolerantTimers(round time.Duration) (set []string) {
-	add := func(key string, value int64) { set = append(set, "totem."+key+"="+strconv.FormatInt(value, 10)) }
-
-	for _, l := range c.Links {
-		if l.Timeouts.EffectiveInterval > totem.HeartbeatTick {
-			add("interface.*.knet_ping_interval", totem.HeartbeatTick.Milliseconds())
-			break
-		}
+// healthyNetwork returns the recorded or assumed delays of the paths, without jitter and queues.
+func (j *judge) healthyNetwork(c *Cluster) (paths, error) {
+	network, err := j.Network.of(c)
+	if err == nil && j.Trace != nil {
+		maps.Copy(network, healthyPaths(c.Cluster, j.Trace))
 	}
 
-	// hold would grow with token_retransmit, and leave a slow ring only a fifth of the added time.
-	goal := totem.Params{TokenRetransmit: tolerantRetransmit}.Timeouts()
-	for longestRound(goal) < round {
-		goal.TokenRetransmit += retransmitStep
-	}
-	if goal.TokenRetransmit < c.Timeouts.TokenRetransmit {
-		add("token_retransmit", goal.TokenRetransmit.Milliseconds())
-		if (totem.Params{TokenRetransmit: goal.TokenRetransmit, Hold: c.Totem.Hold}).Timeouts().Hold > goal.Hold {
-			add("hold", goal.Hold.Milliseconds())
-		}
-	}
-
-	if c.Timeouts.MissCountConst > tolerantMissCount {
-		add("miss_count_const", tolerantMissCount)
-	}
-
-	return set
+	return network, err
 }
 
-// longestRound returns how long the token may take around an idle ring, so that no node sends it again while the first
-// one holds it. A third of that time is left for the hosts.
-func longestRound(t totem.Timeouts) time.Duration { return (t.TokenRetransmit - t.Hold) * 2 / 3 }
+// healthyRound returns the time of the token around the ring on the slowest link of that network.
+func (j *judge) healthyRound(c *Cluster) (time.Duration, error) {
+	network, err := j.healthyNetwork(c)
+
+	return network.slowestRound(c), err
+}
+
+// Tolerates returns what a cluster stands on a recorded network, and what it would stand with the recommended timers.
+// Either is nil if there is no such figure. checkpoint is as in Input.
+func Tolerates(c Cluster, t *trace.Trace, checkpoint func() error) (now, recommended *Tolerance, err error) {
+	j := &judge{Input: Input{Cluster: c, Trace: t, Runs: DefaultRuns, Checkpoint: checkpoint}}
+	r := &Report{Settings: []Setting{{cluster: &c}}}
+
+	if !c.wasMeasured() {
+		return nil, nil, nil
+	}
+	if err := j.runRing(r.Last()); err != nil {
+		return nil, nil, err
+	}
+	if err := j.addTolerance(r); err != nil || r.Recommendation == nil {
+		return nil, nil, err
+	}
+
+	return r.Last().Tolerance, r.Recommendation.Tolerance, nil
+}

@@ -108,6 +108,10 @@ func TestTimersAgree(t *testing.T) {
 		case "gaps":
 			gap := time.Duration(run.number("percent") / 100 * float64(5*time.Second))
 			agrees = run.number("tokens_lost") == 0 || gap > c.Timeouts.SafeGap(c.Links[0].Timeouts, round)
+		case "stalls":
+			agrees = run.number("tokens_lost") == 0 // They are shorter than the token timeout.
+		case "bursts":
+			agrees = (run.number("tokens_lost") > 0) != c.pingsFast()
 		case "loss":
 			agrees = run.number("max_stop_s") < writes.Cleared.Seconds() || 100*recommended(t, c, rtt).Last().Tolerance.Loss < run.number("percent")
 		}

@@ -93,7 +93,7 @@ func TestRecommendationIsKept(t *testing.T) {
 				t.Errorf("with %s an idle ring sends %d tokens again", advice.Change, n)
 			}
 
-			for _, x := range changed.timers(nil) {
+			for _, x := range changed.timers(nil, 0) {
 				for _, edit := range x.Set {
 					if strings.HasSuffix(edit, "=") && strings.Contains(advice.Change, edit) {
 						t.Errorf("%q would undo the recommendation", x)
@@ -143,5 +143,14 @@ func TestHAStaysArmed(t *testing.T) {
 
 	if commands := commandsOf(Proposal{Steps: steps}, "."); len(commands) == 0 || slices.ContainsFunc(commands, func(c string) bool { return strings.Contains(c, "ha-") }) {
 		t.Errorf("the commands are %q", commands)
+	}
+}
+
+// TestCureIsKept: a shorter ping timeout may be the cure of a fault, which the recommendation must not undo.
+func TestCureIsKept(t *testing.T) {
+	c := fileOf(t, "a:2,b:2", 2, "totem.interface.*.knet_ping_interval=200", "totem.interface.*.knet_ping_timeout=1000")
+
+	if _, set := c.WithRecommended(0); !slices.Equal(set, []string{"totem.token_retransmit=100", "totem.miss_count_const=2"}) {
+		t.Errorf("got %q", set)
 	}
 }

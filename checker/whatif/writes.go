@@ -85,7 +85,7 @@ func (j *judge) addFences(r *Report) error {
 		r.Reasons = slices.Insert(r.Reasons, 1, text)
 	}
 
-	if !j.Propose || j.Trace == nil && !j.Network.impaired() {
+	if !j.Propose || j.filler() != nil || j.Trace == nil && !j.Network.impaired() {
 		return nil
 	}
 
@@ -145,7 +145,12 @@ func (j *judge) proposeForHA(r *Report, links []int) error {
 		return nil
 	}
 
-	set := c.Cure(nil, helps)
+	round, err := j.healthyRound(c)
+	if err != nil {
+		return err
+	}
+
+	set := c.Cure(nil, round, helps)
 	if set == nil {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -29,7 +30,7 @@ token_coefficient, link priorities) in a model of Corosync, on a record of the n
 the smallest change that helps: as a diff, with the figures before and after, and the steps to apply
 it. It changes nothing itself. While a node is not a member, that node comes first: it could not
 join again after the change. If no fault needs a change, it says how much loss the cluster stands,
-and recommends the timers that raise that.
+and recommends the timers that raise that. A job that has filled a line gets its bandwidth limit.
 
 The record is a trace file, or comes from this node's agent. For a fault that costs the token,
 advise makes the same search as the agents. If they propose a setting now, it shows that one. If
@@ -48,6 +49,9 @@ from before that fence.`,
 		in.Propose, in.Recommend, in.Fault = true, true, from.awaitCure(ctx)
 		in.Measuring = view.Measures(from.report)
 		in.Cure = searchCure(in.Trace, in.Cluster)
+		if from.report != nil {
+			in.Jobs, _ = source.JobLimits(ctx, from.asked, from.report) // check says what is unknown.
+		}
 		if view.Tolerates(from.report) {
 			in.Tolerated = view.FaultTexts(view.Tolerated(from.report))
 		}

@@ -46,10 +46,10 @@ func newCheckCommand(p *process) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Is this cluster, or the path to a new site, good enough for Corosync?",
-		Long: `check measures the paths to the other nodes, and runs the result through a model of Corosync. It
-also checks corosync.conf, the running Corosync, this host's interfaces and the files of Proxmox VE.
-Its answer fits on one screen: the limits that do not pass, and what helps. --all prints the rest.
+		Short: "List what would cost this cluster a fence, or test the path to a new site",
+		Long: `check lists what to change in this cluster, the most dangerous first, each with its step. It
+examines the network, the votes and links, Corosync's version and timers, this host's interfaces,
+the agents, and the jobs of Proxmox VE. Its answer fits on one screen, and --all prints the rest.
 The failures that it evaluates start from the present state, unless --healthy is given.
 
 If an agent runs on this node, its record is used: the last hour, or the time in trace.keep.

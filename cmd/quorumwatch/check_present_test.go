@@ -60,7 +60,7 @@ func TestCheckFromPresentState(t *testing.T) {
 
 	status, short, _ := runCommand(t, "check", "--agent", url, "--columns", "80")
 	isShort := strings.Count(short, "\n") < 24 && !strings.Contains(short, "IF THIS FAILS")
-	if status != 1 || !isShort || !strings.HasPrefix(short, "CHANGE    repair this first: link 0 is down") || strings.Count(short, "is down") != 1 {
+	if status != 1 || !isShort || !strings.Contains(short, "\n  1.      repair this first: link 0 is down") || strings.Count(short, "is down") != 1 {
 		t.Errorf("status %d\n%s", status, short)
 	}
 

@@ -5,7 +5,10 @@
 // 3.1 (exec/totemconfig.c unless another file is named).
 package totem
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Params are the timing keys of a corosync.conf as written. Zero means that the key is not set and Corosync's default
 // applies, unless a field has another rule. Times are whole milliseconds, as in the file.
@@ -81,6 +84,20 @@ func (t Timeouts) SafeGap(l LinkTimeouts, round time.Duration) time.Duration {
 // FatalOutage returns the shortest outage of the only link that always lost the token in these measurements: knet takes
 // the link down, and is slow to bring it up again.
 func (t Timeouts) FatalOutage() time.Duration { return t.Token * 40 / 100 }
+
+// Outages is SafeOutage and FatalOutage for the timers of some links. If all keep a link up through a longer gap, only
+// one of the whole token timeout is certain to lose the token.
+func (t Timeouts) Outages(links ...LinkTimeouts) (safe, fatal time.Duration) {
+	for _, l := range links {
+		gap := t.SafeGap(l, 0)
+		safe = min(cmp.Or(safe, gap), gap)
+	}
+	if safe <= t.SafeOutage() {
+		return t.SafeOutage(), t.FatalOutage()
+	}
+
+	return safe, t.Token
+}
 
 // Late returns the age at which the token counts as late: TokenWarning, or its default if the warning is switched off.
 func (t Timeouts) Late() time.Duration {

@@ -126,6 +126,7 @@ func appendAdditions(buf []byte, v PeerStatus, room int) []byte {
 	}
 	for _, q := range v.Queues[:min(len(v.Queues), maxQueues)] {
 		add(tagQueue, q.encode())
+		add(tagQueueRate, q.encodeRate())
 	}
 	for _, r := range v.Rises[:min(len(v.Rises), maxRises)] {
 		add(tagRise, r.encode())
@@ -281,6 +282,8 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 			v.Troubles = append(v.Troubles, t)
 		case tagQueue:
 			v.Queues = append(v.Queues, d.queue())
+		case tagQueueRate:
+			d.queueRate(v.Queues)
 		case tagRise:
 			v.Rises = append(v.Rises, d.rise())
 		case tagLoss:

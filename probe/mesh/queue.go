@@ -15,13 +15,19 @@ type Queue struct {
 
 	Task    string        // what loads the network on the author's node; "": nothing is known
 	TaskFor time.Duration // how long that has run
+
+	// Rate is what that task sends, in KiB/s, and Load its kind. Both are zero if the rate is unknown.
+	Rate uint32
+	Load string
 }
 
 const (
-	tagQueue = 20
+	tagQueue     = 20
+	tagQueueRate = 23
 
 	maxQueues    = 8  // one for each link
 	maxQueueText = 80 // port and task
+	maxLoad      = 16
 
 	// queueSeparator is a character that Linux does not allow in the name of an interface.
 	queueSeparator = "/"
@@ -44,4 +50,22 @@ func (d *decoder) queue() Queue {
 	q.Port, q.Task, _ = strings.Cut(d.text(maxQueueText), queueSeparator)
 
 	return q
+}
+
+// encodeRate returns the record of the rate. It follows that of its queue.
+func (q Queue) encodeRate() []byte {
+	if q.Rate == 0 {
+		return nil
+	}
+
+	return append(binary.BigEndian.AppendUint32([]byte{byte(q.Link)}, q.Rate), printable(q.Load, maxLoad)...)
+}
+
+// queueRate reads such a record into its queue, if the PeerStatus has that.
+func (d *decoder) queueRate(queues []Queue) {
+	link, rate, load := int(d.byte()), d.uint32(), d.text(maxLoad)
+
+	if last := len(queues) - 1; last >= 0 && queues[last].Link == link && rate > 0 {
+		queues[last].Rate, queues[last].Load = rate, printable(load, maxLoad)
+	}
 }

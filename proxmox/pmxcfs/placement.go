@@ -2,7 +2,6 @@ package pmxcfs
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -48,11 +47,7 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	for _, job := range parseSections(read("replication.cfg")) {
 		number, _, _ := strings.Cut(job.ID, "-")
 		guest := int(wholeNumber(number, 31))
-		megabytes, _ := strconv.ParseFloat(job.Keys["rate"], 64) // It is 0 without a rate.
-
-		o.jobs[guest] = append(o.jobs[guest], placement.Replica{
-			Node: job.Keys["target"], Disabled: isOn(job.Keys["disable"]), Removed: job.Keys["remove_job"] != "", Rate: rateOf(megabytes * 1e6 / 1024),
-		})
+		o.jobs[guest] = append(o.jobs[guest], parseReplica(job))
 	}
 
 	for _, kind := range []string{"pci", "usb", "directory"} {
@@ -61,6 +56,13 @@ func (p *pass) readOffers() (o offers, ok bool) {
 	o.cpus = cpuTypes{custom: parseSections(read("virtual-guest/cpu-models.conf")), resolved: map[string]placement.CPU{}}
 
 	return o, ok
+}
+
+// parseReplica parses a job of replication.cfg, whose rate is in MB/s.
+func parseReplica(job section) placement.Replica {
+	return placement.Replica{
+		Node: job.Keys["target"], Disabled: isOn(job.Keys["disable"]), Removed: job.Keys["remove_job"] != "", Rate: limitOf(job.Keys["rate"], 1e6/1024),
+	}
 }
 
 // replicas returns the nodes to which a guest is replicated, or was until its job was disabled.

@@ -1,13 +1,14 @@
 package describe
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -52,7 +53,9 @@ func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) 
 	switch {
 	case len(tooBadOf(f, i)) == 0:
 	case len(f.Writes.Last) > 0:
-		return relief(f, in.Target, i.Queue)
+		return lastLinkInstruction(in.Target, i.Queue)
+	case f.Writes.Cure != nil && mayChangeTimers(f) && !in.Measuring:
+		in.Cure, in.Avoid = withHACure(in.Cure, f.Writes.Cure), incident.AvoidOtherLinks
 	default:
 		in.Disarm, in.HAVersion, in.Avoid = true, f.In.Proxmox.HAVersion, incident.AvoidOtherLinks
 	}
@@ -60,29 +63,34 @@ func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) 
 	return in
 }
 
-// relief returns the emergency step. No timer helps against a queue, so what fills one must stop first.
-func relief(f *facts.Facts, paths incident.Target, q incident.Queue) incident.Instruction {
-	in := incident.Instruction{Action: incident.ActionRelieveRing, Target: paths, Relief: reliefOf(f), Disarm: true, HAVersion: f.In.Proxmox.HAVersion}
+// mayChangeTimers reports whether corosync.conf may be changed now.
+func mayChangeTimers(f *facts.Facts) bool {
+	return !facts.ReloadHarms(f) && len(facts.NonMembers(f)) == 0
+}
+
+// withHACure returns a cure, which may be nil, with the edits of the other keys that HA needs.
+func withHACure(cure *incident.Mitigation, edits []string) *incident.Mitigation {
+	both := *cmp.Or(cure, &incident.Mitigation{})
+	both.ForHA, both.Set = true, slices.Clone(both.Set)
+
+	for _, edit := range edits {
+		key, _, _ := strings.Cut(edit, "=")
+		if !slices.ContainsFunc(both.Set, func(has string) bool { return strings.HasPrefix(has, key+"=") }) {
+			both.Set = append(both.Set, edit)
+		}
+	}
+
+	return &both
+}
+
+// lastLinkInstruction returns the instruction for a last link that is too bad. What fills a queue there must stop first.
+func lastLinkInstruction(paths incident.Target, q incident.Queue) incident.Instruction {
+	in := incident.Instruction{Action: incident.ActionRelieveRing, Target: paths}
 	if q.Full() && !q.OnlyJitters() {
 		in.Queue = q
 	}
 
 	return in
-}
-
-// reliefOf returns the commands of the emergency step, and who has taken it. It returns nil if the step changes nothing.
-func reliefOf(f *facts.Facts) *incident.Relief {
-	step := f.In.Cluster.Relief
-	if len(step.Undo) == 0 {
-		return nil
-	}
-
-	lacking := slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return slices.Contains(f.Relieved, id) })
-
-	return &incident.Relief{
-		Apply: corosync.CmapCommands(step.Apply), Undo: corosync.CmapCommands(step.Undo),
-		Set: f.Refs(f.Relieved), Lacking: f.Refs(lacking),
-	}
 }
 
 // lastLinkClear says that HA no longer depends on a link that is too bad for it. It is empty until the ring has settled.
@@ -145,7 +153,7 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
 	c.Account.add(incident.EffectSecondFault, deadLinksText(f, where, open))
 
-	c.instruction = relief(f, where, queue)
+	c.instruction = lastLinkInstruction(where, queue)
 	c.instruction.Down = down
 	c.instruction = withDeadLinks(f, c.instruction, open)
 

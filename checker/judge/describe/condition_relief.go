@@ -46,7 +46,7 @@ func reliefFindings(f *facts.Facts) []checker.Finding {
 
 // endRelief returns the instruction that undoes the step.
 func endRelief(f *facts.Facts) incident.Instruction {
-	return incident.Instruction{Action: incident.ActionEndRelief, Target: checker.NodesTarget(f.Refs(f.Relieved)...), Relief: reliefOf(f)}
+	return incident.Instruction{Action: incident.ActionEndRelief, Target: checker.NodesTarget(f.Refs(f.Relieved)...)}
 }
 
 func reliefText(f *facts.Facts) format.Text {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file gives an incident the queue on its paths, and has the words for that.
@@ -24,7 +25,8 @@ func followQueue(f *facts.Facts, i *checker.Incident) {
 		return
 	}
 
-	q := explainingQueue(queuesOn(f, i), i)
+	seen := queuesOn(f, i)
+	q := explainingQueue(seen, i)
 	if !q.Full() || q.Node != old.Node && portDrained(f, i) {
 		return
 	}
@@ -42,6 +44,7 @@ func followQueue(f *facts.Facts, i *checker.Incident) {
 	if facts.FaultLasts(f, i) || old.Longest == 0 { // Otherwise it may be the queue of another incident.
 		q.Longest = max(old.Longest, q.Wait)
 	}
+	q.Traffic = old.Traffic.With(trafficInto(f, seen))
 	q.InUse = preferred(f, i.Place.Link)
 	q.HadLoad, q.Jitters = old.Loaded() || q.Loaded(), jittersAcross(f, i)
 	i.Queue = q
@@ -152,10 +155,42 @@ func queuesOn(f *facts.Facts, i *checker.Incident) []seenQueue {
 
 func peerQueue(f *facts.Facts, v *checker.PeerView, q mesh.Queue) incident.Queue {
 	out := incident.Queue{Wait: checker.Seconds(q.Wait), Task: q.Task, TaskFor: checker.Seconds(q.TaskFor)}
+	if q.Rate > 0 {
+		out.Traffic = incident.Traffic{Load: proxmox.Load(q.Load), Node: v.Node, Rate: float64(q.Rate)}
+	}
 	if q.Own {
 		out.Node, out.Port = f.Ref(v.Node), q.Port
 	}
 	return out
+}
+
+// trafficInto returns what the jobs of one site send into some queues together. It takes the site with the highest rate.
+func trafficInto(f *facts.Facts, all []seenQueue) (most incident.Traffic) {
+	byNode := map[uint32]incident.Traffic{}
+	for _, q := range all {
+		if q.Traffic.Rate > byNode[q.by].Rate {
+			byNode[q.by] = q.Traffic
+		}
+	}
+
+	for _, n := range f.Nodes {
+		sum := byNode[n.ID]
+		if sum.Rate == 0 {
+			continue
+		}
+
+		// Without sites, any other node may send the other way.
+		for _, other := range f.Nodes {
+			if other.ID != n.ID && other.Site == n.Site && n.Site != "" {
+				sum.Rate += byNode[other.ID].Rate
+			}
+		}
+		if sum.Rate > most.Rate {
+			most = sum
+		}
+	}
+
+	return most
 }
 
 // seesQueueElsewhere reports whether the agent of a node sees a queue on the paths of an incident, but not at its port.

@@ -200,6 +200,9 @@ func (p *Path) describeQueue(f *Facts) incident.Queue {
 	if task, ok := newestTask(&f.In.Proxmox); ok {
 		q.Task = task.String() + " on " + cmp.Or(f.Local.Name, task.Node)
 		q.TaskFor = checker.Seconds(f.Ago(task.Start))
+		if rate := f.In.JobRates[p.Obs.Link]; rate > 0 {
+			q.Traffic = incident.Traffic{Load: task.Load, Node: f.Local.ID, Rate: float64(rate)}
+		}
 	}
 	return q
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -27,7 +28,11 @@ type Node struct {
 // Facts returns the node's facts.
 func (n Node) Facts(ctx context.Context) *migrate.Facts {
 	f := &migrate.Facts{Node: n.Report.Node.Name, Settings: n.settings(), Hosts: n.hosts(ctx)}
-	f.Ways = ways(n.Report, f)
+	host, err := netdev.Take()
+	if err != nil {
+		host = &netdev.Snapshot{} // The ports are then unknown.
+	}
+	f.Ways = ways(host, n.Report, f)
 
 	if n.Proxmox == nil {
 		return f
@@ -39,6 +44,7 @@ func (n Node) Facts(ctx context.Context) *migrate.Facts {
 		f.Jobs[i].Effect = n.effect(f.Jobs[i])
 	}
 
+	f.Schedule = n.schedule(ctx, host)
 	f.RunningUnknown = !n.Proxmox.Known(proxmox.PartTasks)
 	for _, t := range n.Proxmox.Tasks {
 		if t.Running == proxmox.Yes {

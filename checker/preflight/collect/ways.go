@@ -11,12 +11,7 @@ import (
 )
 
 // ways asks the kernel through which interfaces migrations and links leave for each other node.
-func ways(r *checker.Report, f *migrate.Facts) map[string]migrate.Way {
-	host, err := netdev.Take()
-	if err != nil {
-		host = &netdev.Snapshot{} // The ports are then unknown.
-	}
-
+func ways(host *netdev.Snapshot, r *checker.Report, f *migrate.Facts) map[string]migrate.Way {
 	all := map[string]migrate.Way{}
 
 	for _, n := range r.Cluster.Nodes {

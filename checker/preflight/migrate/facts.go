@@ -35,8 +35,30 @@ type Facts struct {
 	// Rehearsals has the results that the agent remembers, the newest first.
 	Rehearsals []Result `json:"rehearsals,omitempty"`
 
+	// Schedule has the backups and replications that use the network. It is nil if they cannot be read.
+	Schedule *Schedule `json:"schedule,omitempty"`
+
 	// RunningUnknown says that the list of running jobs was not read.
 	RunningUnknown bool `json:"running_unknown,omitempty"`
+}
+
+// Schedule is the jobs that run by themselves.
+type Schedule struct {
+	Jobs []Scheduled `json:"jobs"`
+
+	// BackupLimit is that of this node's vzdump.conf, or 0.
+	BackupLimit Rate `json:"vzdump_bwlimit,omitempty"`
+}
+
+// Scheduled is a backup to a shared storage, or a replication.
+type Scheduled struct {
+	Load  proxmox.Load `json:"load"`
+	ID    string       `json:"id"`
+	Limit Rate         `json:"bwlimit,omitempty"` // 0: none
+	Own   bool         `json:"own,omitempty"`     // The job itself sets that limit.
+
+	// Via leads from this node to the storage of a backup.
+	Via Carrier `json:"via,omitzero"`
 }
 
 // Settings are those of datacenter.cfg.

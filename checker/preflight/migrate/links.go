@@ -87,6 +87,17 @@ func (c *Case) sharedPorts(link int) (worst Sharing, name string) {
 	return worst, name
 }
 
+// AllLinksShare reports whether every link on the way is known to share a port with a carrier.
+func (w Way) AllLinksShare(c Carrier) bool {
+	for _, link := range w.Links {
+		if compare(c, link) < SharesPort {
+			return false
+		}
+	}
+
+	return len(w.Links) > 0
+}
+
 // compare returns what two interfaces of one node share.
 func compare(a, b Carrier) Sharing {
 	switch {

@@ -128,7 +128,10 @@ func TestRareTokenLosses(t *testing.T) {
 	if rate := lossy.Line.TokenLoss; !lossy.Line.Hurts() || !rate.Telling() || rate.Low > 0.1 || rate.High < 0.1 {
 		t.Errorf("0.2 %%: %+v", rate)
 	}
-	if want := []string{"totem.interface.*.knet_ping_interval=200"}; lossy.Mitigation == nil || !slices.Equal(lossy.Mitigation.Set, want) {
+	want := []string{
+		"totem.interface.*.knet_ping_interval=200", "totem.interface.*.knet_ping_timeout=2150", "totem.token_retransmit=100", "totem.miss_count_const=2",
+	}
+	if lossy.Mitigation == nil || !slices.Equal(lossy.Mitigation.Set, want) {
 		t.Errorf("0.2 %%: the cure is %+v, want %q", lossy.Mitigation, want)
 	}
 
@@ -155,7 +158,7 @@ func TestRecordedLine(t *testing.T) {
 	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
 		t.Errorf("%+v", s.Line)
 	}
-	if want := []string{"totem.interface.*.knet_ping_interval=200"}; s.Mitigation == nil || !slices.Equal(s.Mitigation.Set, want) {
+	if _, want := c.WithRecommended(c.HealthyRound(record)); s.Mitigation == nil || !slices.Equal(s.Mitigation.Set, want) {
 		t.Errorf("the cure is %+v, want %q", s.Mitigation, want)
 	}
 }

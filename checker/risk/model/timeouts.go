@@ -14,15 +14,17 @@ type Timeouts struct {
 	Hold         format.Seconds `json:"hold"`
 	Consensus    format.Seconds `json:"consensus"`
 	Membership   format.Seconds `json:"membership"`   // T + consensus
-	SafeOutage   format.Seconds `json:"safe_outage"`  // 0.15 T: with one link, an outage up to this length is safe
-	FatalOutage  format.Seconds `json:"fatal_outage"` // 0.4 T: with one link, an outage of this length or more loses the token
+	SafeOutage   format.Seconds `json:"safe_outage"`  // with one link, an outage up to this length is safe
+	FatalOutage  format.Seconds `json:"fatal_outage"` // with one link, an outage of this length or more loses the token
 }
 
-// TimeoutsOf returns Totem's timeouts as reports show them.
-func TimeoutsOf(t totem.Timeouts) Timeouts {
+// TimeoutsOf returns Totem's timeouts as reports show them, for a ring with some links.
+func TimeoutsOf(t totem.Timeouts, links ...totem.LinkTimeouts) Timeouts {
+	safe, fatal := t.Outages(links...)
+
 	return Timeouts{
 		Token: format.Seconds(t.Token), TokenWarning: format.Seconds(t.TokenWarning), Retransmit: format.Seconds(t.TokenRetransmit),
 		Hold: format.Seconds(t.Hold), Consensus: format.Seconds(t.Consensus), Membership: format.Seconds(t.Membership()),
-		SafeOutage: format.Seconds(t.SafeOutage()), FatalOutage: format.Seconds(t.FatalOutage()),
+		SafeOutage: format.Seconds(safe), FatalOutage: format.Seconds(fatal),
 	}
 }

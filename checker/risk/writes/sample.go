@@ -178,6 +178,21 @@ func (s *sample) network(rng *rand.Rand) totem.Network {
 	})
 }
 
+// isBad reports whether a path has a good part of the trouble of the worst one.
+func (s *sample) isBad(p samplePath) bool { return p.trouble >= soundBelow*s.worst }
+
+// loss returns the mean loss of the bad paths.
+func (s *sample) loss() float64 {
+	var sum, bad float64
+	for _, p := range s.paths {
+		if s.isBad(p) {
+			sum, bad = sum+p.loss, bad+1
+		}
+	}
+
+	return sum / max(bad, 1)
+}
+
 // answer runs the model. The link is too bad from a pause of border on.
 func (s *sample) answer(border time.Duration) Link {
 	answer := Link{Number: s.cluster.Links[0].Number}
@@ -185,12 +200,12 @@ func (s *sample) answer(border time.Duration) Link {
 		return answer
 	}
 
-	if answer.Pause = pause(s.cluster, s.network); answer.Pause < border {
+	if answer.Pause = pause(s.cluster, s.loss(), s.network); answer.Pause < border {
 		return answer
 	}
 
 	for _, path := range s.cluster.Paths() {
-		if s.paths[s.cluster.PathNumber(path)].trouble >= soundBelow*s.worst {
+		if s.isBad(s.paths[s.cluster.PathNumber(path)]) {
 			answer.TooBad = withPair(answer.TooBad, path)
 		}
 	}

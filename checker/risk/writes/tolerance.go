@@ -18,12 +18,8 @@ const MostNodes = 16
 // jitter is the most that the line of Tolerance adds to the delay in each direction.
 const jitter = 70 * time.Millisecond
 
-// MostLoss is the highest Tolerance. With fast timers the model bears far more, but real daemons had long pauses at 25 %
-// that it does not have.
-const MostLoss = 0.15
-
-// losses are the figures that Tolerance can have, besides 0.
-var losses = []float64{0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.08, 0.10, 0.12, MostLoss}
+// losses are the figures that Tolerance can have, besides 0. Real daemons were not run for long enough with more.
+var losses = []float64{0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.08, 0.10, 0.12, 0.15, 0.20, 0.25}
 
 // Tolerance returns the loss up to which each link of a cluster counts as sound, when it carries the ring alone. The link
 // loses packets between the sites, or between two halves of the cluster if it has one site. delay returns the usual one of a path.
@@ -89,7 +85,7 @@ func pauses(c model.Cluster, lines model.Lines, loss float64) bool {
 
 	var good, bad int
 	for good <= most && bad <= most {
-		if ring, err := c.Ring(lines.Network(c, rng), model.Settings{Rand: rng}); err == nil && longestPause(ring, c, Cleared) < Cleared {
+		if ring, err := c.Ring(lines.Network(c, rng), model.Settings{Rand: rng}); err == nil && longestPause(ring, c, loss, Cleared) < Cleared {
 			good++
 		} else {
 			bad++

@@ -50,7 +50,14 @@ const messages = 3
 // Assume returns the answer for a link of a network that is assumed.
 func Assume(c model.Cluster, link int, network model.Lines) Link {
 	c = alone(c, link)
-	answer := Link{Number: link, Pause: pause(c, func(rng *rand.Rand) totem.Network { return network.Network(c, rng) })}
+
+	var loss float64
+	for _, line := range network {
+		if slices.ContainsFunc(line.Paths, func(p trace.Path) bool { return p.Link == link }) {
+			loss = max(loss, line.Process.Loss)
+		}
+	}
+	answer := Link{Number: link, Pause: pause(c, loss, func(rng *rand.Rand) totem.Network { return network.Network(c, rng) })}
 
 	for _, line := range network {
 		for _, p := range line.Paths {
@@ -70,8 +77,9 @@ func alone(c model.Cluster, link int) model.Cluster {
 	return c
 }
 
-// pause runs the ring of a cluster. The seed is fixed, so that agents with the same record have the same answer.
-func pause(c model.Cluster, network func(*rand.Rand) totem.Network) time.Duration {
+// pause runs the ring of a cluster whose bad paths have some loss. The seed is fixed, so that agents with the same record
+// have the same answer.
+func pause(c model.Cluster, loss float64, network func(*rand.Rand) totem.Network) time.Duration {
 	rng := rand.New(rand.NewPCG(1, 1))
 
 	runs := runsFor(c)
@@ -80,7 +88,7 @@ func pause(c model.Cluster, network func(*rand.Rand) totem.Network) time.Duratio
 	times := map[time.Duration]int{}
 	for k := range pauses {
 		if ring, err := c.Ring(network(rng), model.Settings{Rand: rng}); err == nil {
-			pauses[k] = longestPause(ring, c, proxmox.WatchdogTimeout).Round(time.Second)
+			pauses[k] = longestPause(ring, c, loss, proxmox.WatchdogTimeout).Round(time.Second)
 		}
 
 		// No further run can change the median then.
@@ -98,9 +106,16 @@ func runsFor(c model.Cluster) int {
 	return min(mostRuns, max(leastRuns, mostRuns*25/(len(c.Nodes)*len(c.Nodes))))
 }
 
+// On a line with more than heavyLoss, real daemons often pause for about afterLinkDown when knet has taken the link down,
+// although the link and the token are back at once. The ring of the model lacks that, so the measured pause is added.
+const (
+	heavyLoss     = 0.18
+	afterLinkDown = 22 * time.Second
+)
+
 // longestPause follows one write after the other, until a pause is long enough. A write needs all nodes in service, and a
 // rotation of the token for each of its messages.
-func longestPause(ring *totem.Ring, c model.Cluster, enough time.Duration) (longest time.Duration) {
+func longestPause(ring *totem.Ring, c model.Cluster, loss float64, enough time.Duration) (longest time.Duration) {
 	needed := uint64(messages * len(c.Nodes))
 
 	var written time.Duration
@@ -108,6 +123,9 @@ func longestPause(ring *totem.Ring, c model.Cluster, enough time.Duration) (long
 	for now := tick; now <= runFor && longest < enough; now += tick {
 		ring.Run(now)
 		longest = max(longest, now-written)
+		if loss > heavyLoss && ring.Stats().LinkDowns > 0 {
+			longest = max(longest, afterLinkDown)
+		}
 
 		switch passed := ring.Stats().Tokens; {
 		case !ring.Together():

@@ -6,6 +6,7 @@
 package metrics
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -148,6 +149,13 @@ func (s *sender) timeouts() {
 		s.seconds(membership, t.Membership)
 		s.seconds(safeOutage, t.SafeOutage)
 		s.seconds(fatalOutage, t.FatalOutage)
+	}
+	if now := s.r.Tolerance; now != nil {
+		best := cmp.Or(now.Recommended, &now.Tolerance)
+		s.gauge(toleratedLoss, now.Loss, "running")
+		s.gauge(toleratedLoss, best.Loss, "recommended")
+		s.seconds(toleratedGap, now.Gap, "running")
+		s.seconds(toleratedGap, best.Gap, "recommended")
 	}
 	if t.TokenWarning > 0 {
 		s.seconds(tokenWarning, t.TokenWarning)

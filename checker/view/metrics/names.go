@@ -15,6 +15,8 @@ var (
 	consensus        = desc("consensus_timeout_seconds", "Totem's consensus timeout.")
 	membership       = desc("membership_timeout_seconds", "Token plus consensus timeout: from the last token to a membership without the lost nodes.")
 	safeOutage       = desc("safe_outage_seconds", "Longest outage of the only link that never loses the token.")
+	toleratedLoss    = desc("tolerated_loss_ratio", "Loss that the last link may have without the danger of a fence, with the running timers or the recommended ones; absent if unknown.", "timers")
+	toleratedGap     = desc("tolerated_gap_seconds", "Longest outage of the last link that costs no token, with the running timers or the recommended ones; absent if unknown.", "timers")
 	fatalOutage      = desc("fatal_outage_seconds", "Shortest outage of the only link that always loses the token.")
 	margin           = desc("margin_ratio", "1 - worst gap / effective token timeout; window now, 1m, 10m, and with the virtual token also 1h and 24h.", "window")
 	worstGap         = desc("worst_gap_seconds", "Worst gap of the last ten minutes, from which the margin is calculated.")

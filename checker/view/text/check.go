@@ -18,6 +18,18 @@ func (a *answerWriter) check() {
 	a.list("findings", serious)
 
 	a.Line("")
+	for k, t := range a.Check.Todo {
+		a.Wrap(todoLabel(k, t), labels, t.Text)
+		if t.Step != "" {
+			a.Wrap("", labels, t.Step)
+		}
+		if t.Command != "" {
+			a.Line("%s", indented(t.Command))
+		}
+	}
+	if len(a.Check.Todo) > 0 {
+		a.Line("")
+	}
 	for _, l := range a.Check.Limits {
 		a.Wrap(labelOf(l.Status), labels, l.Title()+": "+l.Text)
 		if l.Cure != "" {

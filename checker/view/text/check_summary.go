@@ -7,22 +7,24 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Summary writes the answer of check on one screen: the verdict, what was measured, the limits that do not pass, and
-// the next step. Its last line is more, which says where the rest is. WhatIf writes all of it.
+// Summary writes the answer of check on one screen: the verdict, what was measured, the things to change, and the next
+// step. Its last line is more, which says where the rest is. WhatIf writes all of it.
 func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 	if r.Check == nil { // Corosync refuses the file.
 		return WhatIf(w, r, columns, false)
 	}
 
 	s := &summary{Report: r, screen: screen{columns: columns}}
-
-	s.text(vital, strings.ToUpper(r.Answer.String()), s.verdict())
-	s.text(usual, "question", checkQuestion)
+	s.text(vital, r.Label(), s.verdict())
+	s.optional(minor, "question", checkQuestion)
 	s.basis()
+
 	s.line("")
-	s.limits()
+	s.todo()
+	s.otherLimits()
 	s.comparison()
 
 	// The table of paths is shown whole or not at all, and only after everything else has its room.
@@ -49,19 +51,6 @@ type summary struct {
 	screen
 }
 
-// limitTexts say in plain words what it means that a limit does not pass.
-var limitTexts = map[string]string{
-	whatif.LimitPause:  "this host stalls",
-	whatif.LimitMTU:    "full-size packets do not pass",
-	whatif.LimitOneWay: "one direction loses packets",
-	whatif.LimitLoss:   "lost or late packets put the token at risk",
-	whatif.LimitDelay:  "the round trip is long for Corosync",
-	whatif.LimitLinks:  "the links do not stand in for each other",
-	whatif.LimitVotes:  "a single failure puts the quorum at risk",
-	whatif.LimitFence:  "a failure would stop the cluster for a long time",
-	whatif.LimitConfig: "the configuration has serious weak points",
-}
-
 // firstStep returns the first of the next steps in parts. An answer that was read from JSON has only the sentence.
 func (s *summary) firstStep() whatif.NextStep {
 	switch {
@@ -73,23 +62,30 @@ func (s *summary) firstStep() whatif.NextStep {
 	return whatif.NextStep{}
 }
 
-// needsRepair reports whether a present fault is the main thing to change.
-func (s *summary) needsRepair() bool {
-	return s.Answer == whatif.Change && s.firstStep().Repair
-}
-
-// verdict returns the answer without the figures that the limits repeat.
+// verdict counts the things to change. It adds the reason of an answer that does not follow from them.
 func (s *summary) verdict() string {
-	switch text := limitTexts[s.Check.Decisive]; {
-	case s.needsRepair():
-		return s.firstStep().Text
-	case text == "":
-		return s.Text
-	case s.Answer == whatif.Bad:
-		return text + ", and that needs a repair"
-	default:
-		return text
+	changes := len(slices.DeleteFunc(slices.Clone(s.Check.Todo), func(t whatif.Todo) bool { return t.Question }))
+
+	counts := "nothing to change"
+	if changes > 0 {
+		counts = format.Count(changes, "thing") + " to change"
 	}
+	if questions := len(s.Check.Todo) - changes; questions > 0 {
+		counts += ", " + format.Count(questions, "question")
+	}
+
+	switch {
+	case changes > 0 && s.Answer == whatif.Change:
+		return counts
+	case changes > 0 && s.Answer == whatif.Bad:
+		return counts + "; no setting replaces the repair"
+	case len(s.Check.Todo) == 0:
+		return s.Text
+	case s.Answer == whatif.Good:
+		return counts + "; " + s.Text
+	}
+
+	return counts + " so far; " + s.Text
 }
 
 // basis adds what the answer is about.
@@ -106,56 +102,73 @@ func (s *summary) basis() {
 	}
 
 	long := answerWriter{Report: s.Report}
-	for _, fact := range long.clusterFacts(s.withoutFaults(s.State, s.Check.StateWithoutFaults)) {
-		s.text(usual, fact.label, fact.text)
+	for _, fact := range long.clusterFacts() {
+		if fact.label == "cluster" {
+			s.optional(major, fact.label, fact.text)
+		} else if fact.label != "state" || !s.firstStep().Repair { // The list has the faults.
+			s.optional(minor, fact.label, fact.text)
+		}
 	}
 	if s.Check.Where != "" {
-		s.text(usual, "margin", long.margin())
-	}
-	if now := s.Last().Tolerance; now != nil {
-		text := now.LossText() + " loss on the last link"
-		if better := s.Recommendation.Tolerance; better != nil {
-			text += "; " + better.LossText() + " with the timers of 'quorumwatch advise'"
-		}
-		s.optional(minor, "tolerance", text)
+		s.optional(minor, "margin", long.margin())
 	}
 }
 
-// withoutFaults returns the short form of a text, which leaves out the present faults, if the verdict has named them.
-func (s *summary) withoutFaults(text, short string) string {
-	if s.needsRepair() && short != "" {
-		return short
+// mostTodo is how many things to change fit on the screen with their steps.
+const mostTodo = 4
+
+// todo adds the things to change, and the questions.
+func (s *summary) todo() {
+	most, hidden := mostTodo, 0
+	if len(s.Settings) > 1 { // The comparison needs room.
+		most--
 	}
-	return text
-}
 
-// limits adds the limits that fail or warn, and names the others.
-func (s *summary) limits() {
-	weights := map[whatif.Status]weight{whatif.Fail: vital, whatif.Warn: usual}
+	for k, t := range s.Check.Todo {
+		if k >= most && !t.Question {
+			hidden++
+			continue
+		}
 
-	for _, status := range []whatif.Status{whatif.Fail, whatif.Warn} {
-		for _, l := range s.limitsWith(status) {
-			s.text(weights[status], labelOf(status), l.Title()+": "+s.withoutFaults(l.Text, l.WithoutFaults))
-			if l.Cure != "" && l.Name != whatif.LimitConfig { // The findings follow.
-				s.optional(weights[status], "", "fix: "+l.Cure)
-			}
+		s.text(vital, todoLabel(k, t), t.Text)
+		if t.Step != "" {
+			s.text(vital, "", t.Step)
+		}
+		if t.Command != "" {
+			s.line(indented(t.Command))
 		}
 	}
 
-	label := "findings"
-	serious, _ := (&answerWriter{Report: s.Report}).findings()
-	for _, text := range serious {
-		s.optional(usual, label, text)
-		label = ""
+	if hidden > 0 {
+		s.text(usual, "", fmt.Sprintf("and %d more to change", hidden))
+	}
+}
+
+// todoLabel returns the number of a thing to change, or the mark of a question.
+func todoLabel(index int, t whatif.Todo) string {
+	if t.Question {
+		return "  ?"
 	}
 
+	return fmt.Sprintf("%3d.", index+1)
+}
+
+// indented returns a command as a line below a text with a label. It is not wrapped, so that it can be copied.
+func indented(command string) string { return strings.Repeat(" ", labels) + command }
+
+// otherLimits names the limits that are unknown, and those that pass.
+func (s *summary) otherLimits() {
 	for _, status := range []whatif.Status{whatif.NotKnown, whatif.Pass} {
 		var names []string
 		for _, l := range s.limitsWith(status) {
 			names = append(names, l.Title())
 		}
+		if status == whatif.Pass && s.Last().Tolerance != nil && s.Recommendation.Tolerance == nil {
+			names = append(names, "it stands "+s.Last().Tolerance.LossText()+" loss")
+		}
+
 		if len(names) > 0 {
-			s.text(usual, labelOf(status), strings.Join(names, ", "))
+			s.optional(usual, labelOf(status), strings.Join(names, ", "))
 		}
 	}
 }
@@ -195,18 +208,18 @@ func (s *summary) comparison() {
 	}
 }
 
-// next adds the next steps. A command is not wrapped, so that it can be copied.
+// next adds the next steps.
 func (s *summary) next() {
 	if len(s.Next) == 0 {
 		return
 	}
 
 	switch first := s.firstStep(); {
-	case s.needsRepair():
+	case first.Repair:
 		s.text(major, "NEXT", "repair that, and check again")
 	case first.Command != "":
 		s.text(major, "NEXT", first.Text+":")
-		s.line(strings.Repeat(" ", labels) + first.Command)
+		s.line(indented(first.Command))
 	default:
 		s.text(major, "NEXT", first.Text)
 	}

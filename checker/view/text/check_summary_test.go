@@ -1,18 +1,17 @@
 package text
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/checker/finding"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// TestSummaryFits generates answers with texts of any length. Each fits on a screen, and names every limit that fails
-// or warns.
+// TestSummaryFits generates answers with texts of any length. Each fits on a screen, and has the first things to change
+// with their commands, and the question.
 func TestSummaryFits(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	text := func() string {
@@ -39,9 +38,10 @@ func TestSummaryFits(t *testing.T) {
 		for _, name := range strings.Fields("one two three four five six seven eight nine") {
 			r.Check.Limits = append(r.Check.Limits, whatif.Limit{Name: name, Status: statuses[random.IntN(len(statuses))], Text: text(), Cure: text()})
 		}
-		for range random.IntN(20) {
-			r.Check.Findings = append(r.Check.Findings, finding.Finding{Severity: incident.Warning, Title: format.TextOf(text())})
+		for k := range random.IntN(20) {
+			r.Check.Todo = append(r.Check.Todo, whatif.Todo{Text: fmt.Sprint("Thing ", k, " ", text()), Step: text(), Command: fmt.Sprint("command ", k)})
 		}
+		r.Check.Todo = append(r.Check.Todo, whatif.Todo{Text: "One room? " + text(), Step: text(), Question: true})
 
 		var out strings.Builder
 		if err := Summary(&out, r, 80, "the rest"); err != nil {
@@ -58,46 +58,17 @@ func TestSummaryFits(t *testing.T) {
 			}
 		}
 
-		for _, l := range r.Check.Limits {
-			isBad := l.Status == whatif.Fail || l.Status == whatif.Warn
-			if isBad && !strings.Contains(out.String(), labelOf(l.Status)+"    "+l.Name+": ") {
-				t.Fatalf("the limit %s is missing:\n%s", l.Name, &out)
-			}
+		changes, most := len(r.Check.Todo)-1, mostTodo+1-len(r.Settings)
+		want := []string{"One room?", "1 question"}
+		for k := range min(changes, most) {
+			want = append(want, fmt.Sprint("Thing ", k, " "), fmt.Sprint(" command ", k, "\n"))
 		}
-	}
-}
-
-// TestSummaryUsesFields gives the summary texts in other words than the engine's. It follows the fields all the same.
-func TestSummaryUsesFields(t *testing.T) {
-	for _, c := range []struct {
-		step whatif.NextStep
-		want []string
-	}{
-		{
-			whatif.NextStep{Text: "look longer", Command: "qw --for 1h", Otherwise: "wait"},
-			[]string{"CHANGE    this host stalls\n", "state     long state\n", "votes: long text\n", "look longer:\n          qw --for 1h\n"},
-		},
-		{
-			whatif.NextStep{Text: "mend n2", Repair: true},
-			[]string{"CHANGE    mend n2\n", "state     short state\n", "votes: short text\n", "NEXT      repair that, and check again\n"},
-		},
-	} {
-		r := &whatif.Report{
-			Answer: whatif.Change, Text: "other words", State: "long state", Next: []string{"a sentence"},
-			Settings: []whatif.Setting{{Layout: &whatif.Layout{}}},
-			Check: &whatif.Checked{
-				Decisive: whatif.LimitPause, Steps: []whatif.NextStep{c.step}, StateWithoutFaults: "short state",
-				Limits: []whatif.Limit{{Name: "votes", Status: whatif.Warn, Text: "long text", WithoutFaults: "short text"}},
-			},
+		if changes > most {
+			want = append(want, fmt.Sprintf("and %d more", changes-most))
 		}
-
-		var out strings.Builder
-		if err := Summary(&out, r, 80, "the rest"); err != nil {
-			t.Fatal(err)
-		}
-		for _, want := range c.want {
-			if !strings.Contains(out.String(), want) {
-				t.Errorf("%q is missing:\n%s", want, &out)
+		for _, words := range want {
+			if !strings.Contains(out.String(), words) {
+				t.Fatalf("%q is missing:\n%s", words, &out)
 			}
 		}
 	}

@@ -4,7 +4,7 @@ package text
 const (
 	lintQuestion  = "are there mistakes in the configuration? ('plan' tries failures)"
 	planQuestion  = "what would failures cost? ('check' measures the network)"
-	checkQuestion = "was the network good enough for this cluster while it was measured?"
+	checkQuestion = "what would cost this cluster a fence, in its setup or on its network?"
 )
 
 // question writes the question of plan or check.

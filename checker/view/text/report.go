@@ -176,6 +176,9 @@ func (p *printer) budget() {
 		p.line("          with one link an outage of %s is safe, one of %s loses the token",
 			format.Time(t.SafeOutage.Duration()), format.Time(t.FatalOutage.Duration()))
 	}
+	if stands := view.Tolerance(r); stands != "" {
+		p.wrap("STANDS    ", stands)
+	}
 	p.forecast()
 }
 

@@ -12,8 +12,14 @@ func (p *printer) headline() {
 		return
 	}
 
+	h := view.NewHeadline(p.r)
 	p.line("")
-	p.wrap("STATE     ", view.NewHeadline(p.r).Line())
+	p.wrap("STATE     ", h.Line())
+
+	if text, command := h.Emergency(); text != "" {
+		p.wrap("          ", text)
+		p.Line("          %s", command)
+	}
 }
 
 // nextFailures writes what each next failure would cost.

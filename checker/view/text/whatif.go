@@ -18,7 +18,7 @@ import (
 // It combines similar failures unless all is set.
 func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 	a := &answerWriter{Report: r, Writer: Writer{Columns: columns}, all: all}
-	a.Wrap(strings.ToUpper(r.Answer.String()), labels, r.Text)
+	a.Wrap(r.Label(), labels, r.Text)
 	for i, reason := range r.Reasons {
 		a.Wrap([...]string{"why", ""}[min(i, 1)], labels, reason)
 	}
@@ -54,6 +54,7 @@ func (a *answerWriter) settings() {
 		a.Wrap("traffic", labels, "modelled for "+format.Count(a.Guests, "running guest"))
 	}
 	a.check()
+	a.jobs()
 	if a.isPlan() { // weak points and proposals belong on the first screen
 		a.way()
 		a.weak()
@@ -128,7 +129,7 @@ type labelled struct{ label, text string }
 
 // cluster writes what the answer is about.
 func (a *answerWriter) cluster() {
-	for _, fact := range a.clusterFacts(a.State) {
+	for _, fact := range a.clusterFacts() {
 		a.Wrap(fact.label, labels, fact.text)
 	}
 	if comparison := a.Comparison(); comparison != "" && a.isPlan() {
@@ -136,8 +137,8 @@ func (a *answerWriter) cluster() {
 	}
 }
 
-// clusterFacts returns the changes, the layout and the assumptions. state describes the state that failures start from.
-func (a *answerWriter) clusterFacts(state string) (facts []labelled) {
+// clusterFacts returns the changes, the layout and the assumptions.
+func (a *answerWriter) clusterFacts() (facts []labelled) {
 	add := func(label, text string) { facts = append(facts, labelled{label, text}) }
 
 	for i := 1; i < len(a.Settings); i++ {
@@ -183,8 +184,8 @@ func (a *answerWriter) clusterFacts(state string) (facts []labelled) {
 	if l.Ceph != nil {
 		add("ceph", l.Ceph.String())
 	}
-	if state != "" {
-		add("state", state)
+	if a.State != "" {
+		add("state", a.State)
 	}
 	if a.Assumed != "" {
 		add("assumed", a.Assumed)

@@ -2,6 +2,7 @@ package text
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -111,4 +112,21 @@ func (a *answerWriter) recommendation() {
 		return
 	}
 	a.procedure(r.Diff, r.Steps)
+}
+
+// jobs lists the limits that jobs lack. The answer of check has them in its list.
+func (a *answerWriter) jobs() {
+	lacking := slices.DeleteFunc(slices.Clone(a.Jobs), func(l whatif.JobLimit) bool { return l.Set })
+	if len(lacking) == 0 || a.Check != nil {
+		return
+	}
+
+	a.Line("\nJOBS THAT NEED A LIMIT")
+	for _, l := range lacking {
+		a.Wrap("  ", 2, l.Text)
+		a.Wrap("    ", 4, l.Step)
+		if l.Command != "" {
+			a.Line("      %s", l.Command)
+		}
+	}
 }

@@ -46,6 +46,8 @@ func (q question) Verdict() *planVerdict {
 
 	isWeak := subject + " has " + format.Plural(len(last.Weak), "a weak point", "weak points")
 	switch answer := q.answer.Answer; {
+	case answer == whatif.Good && q.answer.LacksSites():
+		v.Mark, v.Title = view.Unknown, "SITES? "+subject+" has no weak point if all its nodes are in one room."
 	case answer == whatif.Good && v.Reserve == nil:
 		v.Mark, v.Title = view.Fine, "GOOD. "+subject+" has no weak point."
 	case answer == whatif.Good && v.Reserve.Mark == view.Unknown:

@@ -193,7 +193,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	ring := newRing(c, guard, historyTask.takeRingPast)
 	ring.forecasts = newForecasts(ring.margin.Model, a.reports, a.traces)
 	ring.lossAnalyzer = newLossAnalyzer(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
-	ring.writes = &writeWatch{cluster: ring.margin.Model, traces: a.traces, hurry: newSignal()}
+	ring.writes = &writeWatch{cluster: ring.margin.Model, plans: a.planner.Latest, traces: a.traces, hurry: newSignal()}
 	a.judge.ring = ring
 	a.judge.daemon = c.Daemon
 
@@ -202,6 +202,10 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	a.startSimulation("forecast", ring.forecasts.run)
 	a.startSimulation("lines", ring.lossAnalyzer.run)
 	a.startSimulation("writes", ring.writes.run)
+	if !c.SkipTolerance {
+		ring.tolerance = &tolerance{plans: a.planner.Latest, reports: a.reports, traces: a.traces}
+		a.startSimulation("tolerance", ring.tolerance.run)
+	}
 	a.startSimulation("expectations", ring.expectations.run)
 
 	if c.Probe.Knock != nil {
@@ -244,7 +248,7 @@ func (a *Agent) watchMachine(guard *portGuard) {
 	j := a.judge
 
 	j.facts = &hostFacts{host: c.Host, storage: storageWatch{pve: j.pve}, planner: a.planner, resolver: c.Resolver, changed: j.hurry, log: c.Log}
-	j.counters = &hostCounters{read: c.Host.Counters, facts: j.facts, probes: a.probes, pve: j.pve}
+	j.counters = &hostCounters{read: c.Host.Counters, facts: j.facts, probes: a.probes, pve: j.pve, jobs: jobTraffic{sent: c.Host.Sent}}
 	j.routes = &routes{
 		host: c.Host, port: c.Probe.Port, guard: guard, planner: a.planner, reports: a.reports, state: a.state, role: j.role,
 		log: c.Log,

@@ -35,6 +35,7 @@ type hostCounters struct {
 	probes *probes
 	pve    func() proxmox.Snapshot
 	risen  atomic.Pointer[reading]
+	jobs   jobTraffic
 }
 
 func (h *hostCounters) run(ctx context.Context, liveness *liveness) error {
@@ -48,7 +49,10 @@ func (h *hostCounters) run(ctx context.Context, liveness *liveness) error {
 		}
 
 		last = time.Now()
-		all := slices.Concat(h.read(nic.Chains(facts.interfaces)), states(facts.interfaces), runningTasks(h.pve()))
+		tasks := runningTasks(h.pve())
+		h.jobs.read(last, facts.interfaces, len(tasks) > 0)
+
+		all := slices.Concat(h.read(nic.Chains(facts.interfaces)), states(facts.interfaces), tasks)
 		now := reading{at: last, counters: all}
 
 		for len(past) > 1 && now.at.Sub(past[1].at) >= countOver-countEvery/2 {

@@ -31,6 +31,7 @@ type Host struct {
 	Trace               func(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace, error)
 	ClockUnsynchronized func() (bool, error)
 	Counters            func(interfaces map[string]uint8) []counters.Counter // as kernel.Meter.Read
+	Sent                func(name string) (uint64, bool)                     // as kernel.Sent; may be nil
 	Source              func(to netip.Addr) (netip.Addr, error)              // of packets to another host; may be nil
 	Neighbours          func(of []netip.Addr) []string                       // as kernel.Neighbours; may be nil
 	SocketTOS           func(at netip.AddrPort) (uint8, bool)                // as host.SocketTOS; may be nil
@@ -51,6 +52,7 @@ func Machine() *Host {
 		Trace:               udp.Trace,
 		ClockUnsynchronized: kernel.ClockUnsynchronized,
 		Counters:            new(kernel.Meter).Read,
+		Sent:                kernel.Sent,
 		Source:              host.Route,
 		Neighbours:          kernel.Neighbours,
 		SocketTOS:           host.SocketTOS,

@@ -215,6 +215,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		DevicePath:    j.device.Latest(),
 		Host:          checker.HostPauses{Pause: pauses.Longest, At: pauses.Last, OnlyCorosync: onlyCorosync},
 		Counters:      j.counters.Latest(now),
+		JobRates:      j.counters.jobs.Latest(),
 		Disk:          j.disk.Latest(now),
 		Measured:      j.measured(),
 		Probing:       j.probes.probing(now),

@@ -65,6 +65,9 @@ type Config struct {
 
 	// Migration replaces, on a simulated node, what the facts about migrations have from this machine.
 	Migration func(*migrate.Facts)
+
+	// SkipTolerance leaves Report.Tolerance out. It saves each simulated agent about a second of CPU time.
+	SkipTolerance bool
 }
 
 // Trace configures the record of the paths.

@@ -1,13 +1,12 @@
 package agent_test
 
 import (
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -15,13 +14,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-var cmapLine = regexp.MustCompile("`corosync-cmapctl [^`]*`")
-
-// paste runs the first line of corosync-cmapctl in a text on some nodes.
-func (w *world) paste(text string, nodes ...uint32) {
+// paste runs the line of the emergency step that the status of node 1 shows. It does not reach some nodes.
+func (w *world) paste(unreachable ...uint32) {
 	w.t.Helper()
-	if !w.Paste(text, nodes...) {
-		w.t.Fatalf("no command in %s", text)
+	if status := w.status(1); !w.Paste(status, unreachable...) {
+		w.t.Fatalf("no command in %s", status)
 	}
 }
 
@@ -58,31 +55,26 @@ func TestEmergencyStep(t *testing.T) {
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 		w.lines(40*time.Second, jittery(0.15))
 		w.lines(4*time.Second, jittery(0.15), dead)
-		page := w.sent("corosync-cmapctl")
-		if page == nil {
-			t.Fatal("no page has the emergency step")
+		if w.sent("is too bad for HA") == nil {
+			t.Fatal("there is no page")
 		}
 
-		w.paste(page.Text, 1, 2, 3)
+		w.paste(4)
 		for range 6 {
 			w.idle(time.Second)
 			w.expectStatus("Not safe")
 		}
-		for _, node := range allFour {
-			if advice := w.Report(node).Standing.Advice.String(); !strings.Contains(advice, "At once, on b2, run") {
-				t.Errorf("node %d does not ask for the step on the node that lacks it: %s", node, advice)
-			}
-		}
+		w.expectStatus("sets emergency timers on b2,", "for n in b2=")
 
-		w.paste(page.Text, 4)
+		w.paste()
 		w.lines(6*time.Second, jittery(0.15), dead)
 		set := time.Now()
 		for range 12 {
 			w.lines(4*time.Second, jittery(0.15), dead)
-			w.expectStatus(append(harmless, "Not safe", "emergency timers are set", "At once, disarm HA", "!cmapctl -s", "on link 0")...)
+			w.expectStatus(append(harmless, "Not safe", "emergency timers are set", "Last resort: disarm HA", "!cmapctl -s", "on link 0")...)
 		}
 		for _, m := range w.sentSince(set) {
-			if m.Clear || strings.Contains(m.Text, "cmapctl -s") || strings.Contains(m.Text, "systemctl restart") {
+			if m.Clear || strings.Contains(m.Text, "systemctl restart") {
 				t.Errorf("after the step: %s", m.Text)
 			}
 		}
@@ -90,7 +82,7 @@ func TestEmergencyStep(t *testing.T) {
 		w.lines(30 * time.Second)
 		sent := w.Messages()
 		last := sent[len(sent)-1]
-		if !last.Clear || !strings.Contains(last.Text, "cmapctl -d") {
+		if !last.Clear || !strings.Contains(last.Text, "Undo the emergency step") {
 			t.Fatalf("the all-clear does not ask to undo the step: %s", last.Text)
 		}
 		w.expectStatus("!cfgtool -R", "emergency timers are set", "cmapctl -d")
@@ -103,11 +95,14 @@ func TestEmergencyStep(t *testing.T) {
 		}
 		w.lines(20 * time.Second)
 
-		w.paste(last.Text, allFour...)
+		w.paste()
 		w.lines(20 * time.Second)
 		w.expectStatus("!cfgtool -R", "!emergency timers", "!cmapctl")
 		if got := w.Report(1).Timeouts.Token.Duration(); got != w.Conf().Timeouts().Token {
 			t.Errorf("the token timeout is %v", got)
+		}
+		if m := w.sent("cmapctl"); m != nil {
+			t.Errorf("a message has the step: %s", m.Text)
 		}
 	})
 }
@@ -147,7 +142,7 @@ func TestFullLastLink(t *testing.T) {
 			w.idle(time.Second)
 			for _, node := range allFour {
 				s := w.Report(node).Standing
-				if steps, _ := checker.InstructionLines(s.Instruction, s.Advice.String()); slices.ContainsFunc(steps, cmapLine.MatchString) {
+				if steps, _ := checker.InstructionLines(s.Instruction, s.Advice.String()); s.Instruction.Action == incident.ActionRelieveRing {
 					if asked++; !strings.HasPrefix(steps[0], "1. Stop or limit the backup of guest 100") {
 						t.Fatalf("node %d: %s", node, s.Advice)
 					}

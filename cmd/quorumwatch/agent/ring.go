@@ -19,6 +19,7 @@ type ring struct {
 	expectations *expectations
 	lossAnalyzer *lossAnalyzer
 	writes       *writeWatch
+	tolerance    *tolerance // may be nil
 	weak         weakPoints
 	firewall     firewall
 	onProxmox    bool
@@ -49,6 +50,7 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	in.Expected = r.expectations.Latest(in.Now)
 	in.LossAnalysis = r.lossAnalyzer.forJudge(in.Now, m.plan)
 	in.Writes = r.writes.newest.Load()
+	in.Tolerance = r.tolerance.of(m)
 	in.Lint = r.weak.found
 	in.Ports = r.weak.ports
 	in.OnProxmox, in.FollowsProxmox = r.onProxmox, r.weak.proxmox

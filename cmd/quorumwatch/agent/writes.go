@@ -9,18 +9,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // writeWatch finds the links that are too bad for HA. It is a task of its own, because a loss analysis can take longer
 // than its answer may.
 type writeWatch struct {
 	cluster func() *model.Cluster
+	plans   func() *plan
 	traces  *traces
 	hurry   signal
 	newest  atomic.Pointer[writes.Answer]
 
 	follower writes.Follower
-	asked    time.Time // Only the judge uses it.
+	cured    writes.Follower // It has the recommended timers.
+	asked    time.Time       // Only the judge uses it.
 }
 
 const writesEvery = 2 * time.Second
@@ -48,7 +52,27 @@ func (w *writeWatch) run(ctx context.Context, liveness *liveness) error {
 
 		liveness.busy()
 		if cluster, record := w.cluster(), w.traces.Snapshot(ctx); cluster != nil && record != nil {
-			w.newest.Store(w.follower.Step(time.Now(), *cluster, record))
+			answer := w.follower.Step(time.Now(), *cluster, record)
+			if answer.TooBad() {
+				answer.Cure = w.cure(answer.At, *cluster, record)
+			}
+			w.newest.Store(answer)
 		}
 	}
+}
+
+// cure returns the edits for the recommended timers, if corosync.conf lacks them and HA bears all links with them.
+func (w *writeWatch) cure(now time.Time, running model.Cluster, record *trace.Trace) []string {
+	written, err := whatif.ReadCluster("corosync.conf", w.plans().text, nil, record.Libknet)
+	if err != nil {
+		return nil
+	}
+
+	tolerant, set := written.WithRecommended(written.HealthyRound(record))
+	running.Timeouts, running.Links = tolerant.Timeouts, tolerant.Links
+	if len(set) == 0 || w.cured.Step(now, running, record).TooBad() {
+		return nil
+	}
+
+	return set
 }

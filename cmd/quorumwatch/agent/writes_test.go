@@ -99,7 +99,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 
 		const foreseen = "if link 1 fails, all four nodes may be fenced"
 		w.everyNodeHas(checker.AtRisk, foreseen)
-		if m := w.sent(foreseen); m == nil || m.Critical || !strings.Contains(m.Text, "disarm HA") || strings.Contains(m.Text, "none yet") {
+		if m := w.sent(foreseen); m == nil || m.Critical || !strings.Contains(m.Text, "set the timers for a bad line") || strings.Contains(m.Text, "none yet") {
 			t.Errorf("the warning is %+v", m)
 		}
 		if a, text := w.ask(1, preflight.Question{Link: "1"}); a.Verdict != preflight.No || !strings.Contains(text, "may be fenced") {
@@ -109,7 +109,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 		const paged = "all four nodes may be fenced: link 1 is down, and the line between sites a and b on link 0 is too bad for HA"
 		w.lines(6*time.Second, jittery(0.12), simnet.Link{Down: true})
 		w.everyNodeHas(checker.NotSafe, paged)
-		if m := w.sent(paged); m == nil || !m.Critical || len(cmapLine.FindAllString(m.Text, -1)) != 2 {
+		if m := w.sent(paged); m == nil || !m.Critical || !strings.Contains(m.Text, "At once, repair link 1") || strings.Contains(m.Text, "cmapctl") {
 			t.Errorf("the page is %+v", m)
 		}
 

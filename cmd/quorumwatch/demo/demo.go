@@ -39,6 +39,7 @@ type Config struct {
 	Tour      bool   // three sites with a filled month, messages, a cure and an end
 	Room      bool   // that tour with three nodes in one room
 	Worsening bool   // a tour in which a line gets worse, until it is too bad for HA
+	Night     bool   // a tour of one bad night, without the recommended timers and with them
 	Listen    []string
 	Log       zerolog.Logger // of all agents
 
@@ -138,6 +139,7 @@ func (d *Demo) configure(n *simulation.Node) {
 	c := &n.Config
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
 	n.Prepare = func(c *agent.Config) {
+		c.SkipTolerance = n != d.shown
 		files := pmxcfs.New(d.cluster.Proxmox.Host(n.ID))
 		c.Proxmox = proxmox.NewFollower(proxmox.Feed{Reader: &pve{files, d.cluster.Conf().Nodes, &d.stage}})
 	}

@@ -48,7 +48,7 @@ func (d *Demo) inventWays(f *migrate.Facts, own corosync.Node) {
 		result.Harmed, result.Delayed = true, []int{0}
 	}
 
-	f.Jobs, f.Failures = []migrate.Job{}, nil
+	f.Jobs, f.Failures, f.Schedule = []migrate.Job{}, nil, &migrate.Schedule{Jobs: []migrate.Scheduled{}}
 	for name := range f.Ways {
 		f.Ways[name], result.Target = way, name
 		f.Rehearsals = append(f.Rehearsals, result)

@@ -52,7 +52,7 @@ func worseningSteps() []step {
 			fault: badLine(worstLoss, dead), until: (*Demo).hasPaged, stays: 15 * time.Second,
 		},
 		{
-			text:  "link 1 is back in time, by luck: nobody has taken the emergency step",
+			text:  "link 1 is back in time, by luck: nobody has set the timers that the warning named",
 			fault: badLine(worstLoss, healthy), stays: 30 * time.Second,
 		},
 		{text: "the provider repairs link 0; the agents wait to see whether that lasts", until: (*Demo).isSafe, stays: 10 * time.Second},

@@ -141,7 +141,7 @@ func (c *Cluster) addNode(of corosync.Node) error {
 	daemon := c.Driver.Daemon(n.ID)
 	n.daemon = &stallingDaemon{Daemon: daemon, gate: &n.gate}
 	n.Config = agent.Config{
-		Hostname: n.Name, Daemon: n.daemon,
+		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true,
 		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
 		ReadConf:   func() (string, []byte, error) { return c.config.ConfFile, []byte(c.Text()), nil },
 		Probe:      agent.Probe{Network: n.Host, NewPacer: n.Host.NewPacer, Port: probe.DefaultPort, Wall: n.Host.Wall, Knock: c.knock(n.ID, daemon.Knock)},

@@ -5,11 +5,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/joblimit"
+	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
@@ -55,6 +59,12 @@ func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in what
 	}
 	if bytes.Equal(in.Cluster.Text, t.Config) {
 		rec.addPast(ctx, &in)
+
+		var unknown []string
+		in.Jobs, unknown = JobLimits(ctx, agent, r)
+		in.Missing = append(in.Missing, unknown...)
+		in.Advisories = advisories(r)
+
 		in.Fault = view.Mitigable(r)
 		if view.Tolerates(r) {
 			in.Tolerated = view.FaultTexts(view.Tolerated(r))
@@ -77,6 +87,30 @@ func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in what
 		}
 	}
 	return in, status, nil
+}
+
+// JobLimits returns the limits that the jobs of an agent's cluster need, and what is unknown about them.
+func JobLimits(ctx context.Context, agent *agentapi.Agent, r *checker.Report) (limits []whatif.JobLimit, unknown []string) {
+	if r.Proxmox == nil {
+		return nil, nil
+	}
+
+	var facts migrate.Facts
+	if err := agent.GetJSON(ctx, "/api/v1/migration", agentapi.Slow, &facts); err != nil {
+		return nil, []string{"the backups and replications were not examined: " + err.Error()}
+	}
+
+	return joblimit.Find(r, &facts)
+}
+
+// advisories returns the findings that ask for a change, and are neither those of lint nor a part of an incident.
+func advisories(r *checker.Report) []checker.Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f checker.Finding) bool {
+		ofLint := f.Code == lint.CodeMistake || slices.ContainsFunc(lint.Rules(), func(rule lint.Rule) bool { return rule.Code == f.Code })
+		matters := f.Serious() || slices.Contains([]string{checker.CodeNoReceiver, checker.CodeAgentStopped, checker.CodeLowReserve}, f.Code)
+
+		return ofLint || f.Incident != "" || !matters
+	})
 }
 
 // addPast adds what the agent remembers from before its record.

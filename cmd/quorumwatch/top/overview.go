@@ -140,14 +140,19 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 
 	part(func() { x.troubles(p.report.At, p.view.Troubles, e) })
 	if p.places != nil {
-		part(func() { x.margin(p.report, e.basis) })
+		part(func() {
+			x.margin(p.report, e.basis)
+			if stands := view.Tolerance(p.report); stands != "" && e.details {
+				x.hang("", "    Stands  ", stands)
+			}
+		})
 	}
 	part(func() { x.paths(p.report, p.paths, e.paths) })
 
 	alarm := p.report.Standing != nil && p.report.Standing.State == checker.NotSafe
 	if hints := p.view.Hints; len(hints) > 0 && !alarm && (e.details || x.selected > 0) {
 		part(func() {
-			x.add("", "To improve")
+			x.add("", "To improve (`quorumwatch check` has the steps)")
 			for i := range hints {
 				hint := hints[i]
 				if best := p.view.Best; best != nil && best.Key == hint.Key {

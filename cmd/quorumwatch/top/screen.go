@@ -261,6 +261,7 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 	for _, line := range slices.Concat(v.Headline.Steps(), v.Headline.Notes()) {
 		x.wrap("", "  ", line)
 	}
+	x.emergency(v.Headline.Emergency())
 	for _, line := range v.Headline.Lapses() {
 		x.hang(view.Warning, view.Warning.Sign()+" ", line)
 	}
@@ -268,6 +269,20 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 		x.wrap("", "  ", x.note)
 	}
 	x.add("", "")
+}
+
+// emergency writes the emergency step. Its command is too long for a screen that is redrawn.
+func (x *screen) emergency(text, command string) {
+	x.wrap("", "  ", text)
+
+	switch {
+	case command == "":
+	case x.printed:
+		x.add("", "    %s", command)
+		x.body[len(x.body)-1].verbatim = true
+	default:
+		x.add("", "    (`quorumwatch status` prints that line)")
+	}
 }
 
 // keys returns the last line. If it is too long, the least important keys are omitted.

@@ -3,6 +3,7 @@ package player
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
@@ -151,19 +152,26 @@ func impaired(path sim.DevicePath, by fault.What) sim.DevicePath {
 }
 
 var (
-	cmapLine    = regexp.MustCompile("`(corosync-cmapctl [^`]*)`")
+	cmapLine    = regexp.MustCompile(`for n in ([^;]+); do ssh [^']* '(corosync-cmapctl [^']*)' & done; wait`)
 	cmapCommand = regexp.MustCompile(`corosync-cmapctl (?:-s (\S+) u32 (\d+)|-d ([\w.]+))`)
 )
 
-// Paste runs the first line of corosync-cmapctl in a text on some nodes, and reports whether there is one.
-func (p *Player) Paste(text string, nodes ...uint32) bool {
+// Paste runs the line of the emergency step in a text, and reports whether there is one. It does not reach some nodes.
+func (p *Player) Paste(text string, unreachable ...uint32) bool {
+	line := cmapLine.FindStringSubmatch(text)
+	if line == nil {
+		return false
+	}
+
 	var edits []corosync.Edit
-	for _, m := range cmapCommand.FindAllStringSubmatch(cmapLine.FindString(text), -1) {
+	for _, m := range cmapCommand.FindAllStringSubmatch(line[2], -1) {
 		edits = append(edits, corosync.Edit{Key: m[1] + m[3], Value: m[2]})
 	}
 
-	for _, node := range nodes {
-		p.Driver.Do(func(c *sim.Cluster) { c.WriteCmap(node, edits...) })
+	for _, n := range p.Conf().Nodes {
+		if strings.Contains(" "+line[1], " "+n.Name+"=") && !slices.Contains(unreachable, n.ID) {
+			p.Driver.Do(func(c *sim.Cluster) { c.WriteCmap(n.ID, edits...) })
+		}
 	}
-	return len(edits) > 0
+	return true
 }

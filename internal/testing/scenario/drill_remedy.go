@@ -77,7 +77,7 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 		return []remedy{{paths: []Paths{paths}, started: each(fault.PowerOff)}}
 	case incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRemoveBondMember:
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
-	case incident.ActionRelieveRing: // Only its last step. TestEmergencyStep sets the timers.
+	case incident.ActionRelieveRing: // Only its last step.
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
 	case incident.ActionRepairLostLinks:
 		return []remedy{{paths: []Paths{{A: []uint32{reader}, B: c.without([]uint32{reader}), Link: AllLinks}}}}

@@ -1,7 +1,6 @@
 package scorecard
 
 import (
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -66,13 +65,13 @@ func (p *recorder) repair() {
 	p.Repair()
 }
 
-// takeEmergencyStep pastes the commands of the newest message that has them.
+// takeEmergencyStep pastes the line that the status of a node has.
 func (p *recorder) takeEmergencyStep() {
-	for _, m := range slices.Backward(p.sent()) {
-		if p.Paste(m.Text, allNodes(p.c.Cluster)...) {
+	for _, n := range allNodes(p.c.Cluster) {
+		if r := p.Report(n); r != nil && r.Standing.Emergency != nil && p.Paste(r.Standing.Emergency.Command) {
 			p.record.tell(p.Now(), "admin    takes the emergency step")
 			return
 		}
 	}
-	p.t.Errorf("%s: no message has the emergency step after %v", p.c.Name, p.Now())
+	p.t.Errorf("%s: no node shows the emergency step after %v", p.c.Name, p.Now())
 }

@@ -50,7 +50,7 @@ type Case struct {
 	// DeadlineAt is when an administrator reads the deadline. The faults are repaired at that deadline. Zero means never.
 	DeadlineAt time.Duration
 
-	// ReliefAt is when an administrator takes the emergency step of the newest message on all nodes. Zero means never.
+	// ReliefAt is when an administrator takes the emergency step, as status shows it. Zero means never.
 	ReliefAt time.Duration
 
 	// BootAfter is how long a node that is fenced takes to boot. Zero means that it stays off.

@@ -57,6 +57,16 @@ func (m *Meter) Read(interfaces map[string]uint8) []counters.Counter {
 	return out
 }
 
+// Sent returns how many bytes an interface has sent.
+func Sent(name string) (bytes uint64, ok bool) {
+	l, err := netlink.LinkByName(name)
+	if err != nil || l.Attrs().Statistics == nil {
+		return 0, false
+	}
+
+	return l.Attrs().Statistics.TxBytes, true
+}
+
 // generic adds the counters that every interface has. If the driver reported one of them too, the larger value wins.
 func generic(name string, into map[string]uint64) {
 	if text, err := os.ReadFile(filepath.Join(sysNet, name, "carrier_down_count")); err == nil {

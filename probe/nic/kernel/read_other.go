@@ -25,3 +25,6 @@ func Route(_, _ netip.Addr) (route.Route, error) { return route.Route{}, errors.
 
 // Neighbours is only implemented on Linux.
 func Neighbours([]netip.Addr) []string { return nil }
+
+// Sent knows no interface here.
+func Sent(string) (bytes uint64, ok bool) { return 0, false }

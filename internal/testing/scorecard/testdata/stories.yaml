@@ -147,7 +147,7 @@
   reliefat: 66s
   told:
     - {by: 60s, severity: warning}
-    - {after: 60s, by: 66s, severity: critical, says: corosync-cmapctl -s}
-  never: [systemctl restart, othing needs repair]
+    - {after: 60s, by: 66s, severity: critical, says: repair link 1}
+  never: [cmapctl, systemctl restart, othing needs repair]
   most: 8
   keeps: ["true"]

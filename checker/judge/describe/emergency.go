@@ -1,0 +1,51 @@
+package describe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
+)
+
+// Emergency returns the emergency step while HA depends on a link that is too bad for it, and the way back after the
+// repair. Otherwise it returns nil. HA cannot be disarmed before the timers are set, because that takes writes, too.
+func Emergency(f *facts.Facts) *checker.Emergency {
+	step := f.In.Cluster.Relief
+	lacking := slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return slices.Contains(f.Relieved, id) })
+	disarm, arm := checker.Disarming(f.In.Proxmox.HAVersion)
+
+	switch needed := len(f.Writes.Last) > 0; {
+	case needed && len(step.Apply) > 0 && len(lacking) > 0:
+		const text = "last resort: the line below sets emergency timers on %s, from any node. It can come too late. Then disarm HA: %s"
+
+		return &checker.Emergency{Text: format.Textf(text, facts.GroupOf(f, f.Refs(lacking)), disarm), Command: onNodes(f, lacking, step.Apply)}
+	case needed:
+		return &checker.Emergency{Text: format.Textf("last resort: disarm HA: %s. After the repair, %s", disarm, arm)}
+	case len(f.Relieved) > 0 && len(step.Undo) > 0 && !facts.NeedsRelief(f):
+		return &checker.Emergency{Text: format.TextOf("the line below undoes the emergency step, from any node"), Command: onNodes(f, f.Relieved, step.Undo)}
+	}
+
+	return nil
+}
+
+// onNodes returns one line for a shell that makes some edits in the Corosync of some nodes, all at once. It logs in as
+// Proxmox VE does (ssh_info_to_command in pve-cluster). Before version 8.2, the keys are in the global file of known hosts.
+func onNodes(f *facts.Facts, ids []uint32, edits []corosync.Edit) string {
+	const login = `ssh -n -o BatchMode=yes -o "HostKeyAlias=${n%=*}" -o "UserKnownHostsFile=/etc/pve/nodes/${n%=*}/ssh_known_hosts" "root@${n##*=}"`
+
+	var nodes []string
+	for _, n := range f.Refs(ids) {
+		address := n.Name
+		if member, _ := f.In.Proxmox.Node(n.Name); member.IP.IsValid() {
+			address = member.IP.String()
+		}
+		nodes = append(nodes, input.ShellWord(n.Name+"="+address))
+	}
+
+	return fmt.Sprintf("for n in %s; do %s %s & done; wait", strings.Join(nodes, " "), login, input.ShellWord(corosync.CmapCommands(edits)))
+}

@@ -1,0 +1,162 @@
+package whatif
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker/finding"
+	"github.com/quorumwatch/quorumwatch/checker/lint"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file lists what Check has found, the most dangerous first. It judges nothing anew.
+
+// Todo is something to change, or a question to the user.
+type Todo struct {
+	Name     string `json:"name"` // that of a limit, the code of a finding, a kind of job, or one of the constants below
+	Text     string `json:"text"`
+	Step     string `json:"step,omitempty"`
+	Command  string `json:"command,omitempty"` // It carries Step out, or prints how.
+	Question bool   `json:"question,omitempty"`
+}
+
+// The other names of a Todo.
+const (
+	TodoFault  = "fault"
+	TodoTimers = "timers"
+	TodoSites  = "sites"
+)
+
+// limitLeads begin the texts of the limits that do not say what they mean.
+var limitLeads = map[string]string{
+	LimitLoss:  "packets are lost or late: ",
+	LimitDelay: "the round trip is long: ",
+	LimitLinks: "a link has no safe spare: ",
+	LimitVotes: "one failure costs the quorum: ",
+}
+
+// todo begins with what harms the cluster now. Then comes what a failure would cost it, and last what may become a fault.
+func (c *check) todo(v checkVerdict) []Todo {
+	measured, layout := c.Check.Limits[:measuredLimits], c.Check.Limits[measuredLimits:]
+
+	return slices.Concat([]Todo{},
+		c.faultTodo(v), c.jobTodo(true), c.limitTodo(measured, Fail),
+		c.limitTodo(layout, Fail), c.limitTodo(layout, Warn), c.timersTodo(), c.jobTodo(false), c.findingTodo(),
+		c.limitTodo(measured, Warn), c.sitesTodo(),
+	)
+}
+
+// faultTodo returns the present faults, and those of the past that the answer follows from.
+func (c *check) faultTodo(v checkVerdict) (all []Todo) {
+	if last := c.Last(); last.needsRepair() {
+		all = append(all, Todo{Name: TodoFault, Text: last.repairStep().Text, Step: "see where to look:", Command: "quorumwatch status"})
+	}
+	if v.ground == troubledLately || v.ground == safeButFaulty && all == nil {
+		text, steps := c.wordVerdict(v)
+		all = append(all, Todo{Name: TodoFault, Text: text, Step: steps[0].Text, Command: steps[0].Command})
+	}
+
+	return all
+}
+
+// limitTodo returns those of some limits that have a status. The findings stand for that of the configuration.
+func (c *check) limitTodo(limits []Limit, status Status) (all []Todo) {
+	for _, l := range limits {
+		if l.Status == status && l.Name != LimitConfig && !l.onlyFaults {
+			todo := Todo{Name: l.Name, Text: limitLeads[l.Name] + cmp.Or(l.rest, l.Text), Step: l.Cure}
+			if p := c.proposalFor(l.Name); p != nil && l.Cure == c.cure(l.Name) {
+				todo.Step, todo.Command = p.Text+":", c.commandFor(p.Change, p.After != nil)
+			}
+			all = append(all, todo)
+		}
+	}
+
+	return all
+}
+
+// commandFor returns the command that says more about a change. advise prints the steps for timers, from an agent's record.
+func (c *check) commandFor(change string, timers bool) string {
+	if timers && c.OfAgent && len(c.Changes) == 0 {
+		return "quorumwatch advise"
+	}
+
+	return "quorumwatch plan " + change
+}
+
+func (c *check) timersTodo() []Todo {
+	if c.Recommendation == nil || c.Recommendation.Tolerance == nil {
+		return nil
+	}
+
+	harm := "nodes may be fenced"
+	if !c.resets() {
+		harm = "the cluster may stall for a minute"
+	}
+
+	return []Todo{{
+		Name:    TodoTimers,
+		Text:    fmt.Sprintf("the last link may lose only %s: with more, %s", c.Last().Tolerance.LossText(), harm),
+		Step:    fmt.Sprintf("set %s, with which it may lose %s:", format.TolerantTimers, c.Recommendation.Tolerance.LossText()),
+		Command: c.commandFor(c.Recommendation.Change, true),
+	}}
+}
+
+// jobTodo returns the missing limits of the jobs that have filled a line, or of those that have not.
+func (c *check) jobTodo(filled bool) (all []Todo) {
+	for _, l := range c.Report.Jobs {
+		if !l.Set && (l.Limit > 0) == filled {
+			all = append(all, Todo{Name: string(l.Load), Text: l.Text, Step: l.Step, Command: l.Command})
+		}
+	}
+
+	return all
+}
+
+// toldBy has the limits that say the same as a finding, with its cost and a tested cure.
+var toldBy = map[string]string{
+	lint.CodeTwoNodes: LimitVotes, lint.CodeEvenSplit: LimitVotes, lint.CodeSiteDecides: LimitVotes,
+	lint.CodeSingleLink: LimitLinks, lint.CodeLinksOnePort: LimitLinks, lint.CodeFenceBudget: LimitFence,
+}
+
+// findingTodo returns one Todo for each code among the serious findings, and the Advisories.
+func (c *check) findingTodo() (all []Todo) {
+	minor := func(f finding.Finding) bool { return !f.Serious() && f.Code != lint.CodeCorosyncVersion }
+
+	for _, f := range slices.Concat(slices.DeleteFunc(slices.Clone(c.Findings), minor), c.Advisories) {
+		told := slices.ContainsFunc(c.Check.Limits, func(l Limit) bool { return l.Name == toldBy[f.Code] && l.Status != Pass })
+		if told || f.Acknowledged != "" {
+			continue
+		}
+
+		text := f.Title.String()
+		if f.Code == lint.CodeMistake { // Its title does not name the key.
+			text = "in corosync.conf, " + cmp.Or(f.Subject, fmt.Sprint("line ", f.Line)) + ": " + text
+		}
+
+		if k := slices.IndexFunc(all, func(t Todo) bool { return t.Name == f.Code && t.Step == f.Advice }); k >= 0 {
+			all[k].Text += "; " + text
+		} else {
+			all = append(all, Todo{Name: f.Code, Text: text, Step: f.Advice})
+		}
+	}
+
+	return all
+}
+
+func (c *check) sitesTodo() []Todo {
+	if !c.Last().cluster.sitesUnknown() {
+		return nil
+	}
+
+	settings := "/etc/pve/priv/quorumwatch.yaml"
+	if !lint.WrittenByProxmox(c.Cluster.Conf) {
+		settings = "/etc/quorumwatch/quorumwatch.yaml on every node"
+	}
+
+	return []Todo{{
+		Name: TodoSites, Question: true,
+		Text: fmt.Sprintf("are all %d nodes in one room? The loss of a room was not examined", len(c.Last().cluster.Nodes)),
+		Step: "name the room of each node, also if there is only one: put `sites: [{name: ROOM, nodes: [NODE, NODE]}]` into " + settings,
+	}}
+}
