@@ -33,10 +33,14 @@ at /nodes/b1/.
 a slow fault with its cure, the return to Safe, and each message as it is sent.
 
 --worsening shows in six minutes a line that gets worse: it jitters, loses packets, and becomes the
-last link. The agents warn, say that nodes may be fenced, and send the emergency step.`,
+last link. The agents warn, and say that nodes may be fenced.
+
+--night plays one bad night twice, in about nine minutes. With the default timers nodes are fenced,
+and with the recommended ones they are not.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
   quorumwatch demo --worsening                  # a line that gets worse
+  quorumwatch demo --night                      # what the recommended timers prevent
   quorumwatch demo --node b1                    # the view of the site that is cut off
   quorumwatch demo --device                     # two sites and a QDevice
   quorumwatch demo --for 30s --plain            # lines instead of a screen, for half a minute`,
@@ -50,9 +54,10 @@ last link. The agents warn, say that nodes may be fenced, and send the emergency
 	flags.BoolVar(&c.Tour, "tour", false, "show a tour with three sites: a month, messages, a cut, and a slow fault with its cure")
 	flags.BoolVar(&c.Room, "room", false, "show that tour with three nodes in one room")
 	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a line gets worse, until nodes may be fenced")
+	flags.BoolVar(&c.Night, "night", false, "show one bad night twice: without the recommended timers, and with them")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
-	cmd.MarkFlagsMutuallyExclusive("device", "tour", "worsening")
-	cmd.MarkFlagsMutuallyExclusive("device", "room", "worsening")
+	cmd.MarkFlagsMutuallyExclusive("device", "tour", "worsening", "night")
+	cmd.MarkFlagsMutuallyExclusive("device", "room", "worsening", "night")
 
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, cancel := withTimeout(cmd, length)

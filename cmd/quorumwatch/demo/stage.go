@@ -75,6 +75,8 @@ func newStage(c Config) stage {
 	switch {
 	case c.Worsening:
 		s.course = &tour{steps: worseningSteps()}
+	case c.Night:
+		s.course = &tour{steps: nightSteps()}
 	case c.Device:
 		s.conf, s.course = deviceConf, deviceScenes()
 		delete(s.sites, "c1")
