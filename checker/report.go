@@ -59,7 +59,7 @@ type Report struct {
 type Tolerance struct {
 	whatif.Tolerance
 
-	// Recommended is what it would stand with the recommended timers. It is nil if there are none to add.
+	// Recommended is what it would stand after the next recommended change. It is nil if there is none.
 	Recommended *whatif.Tolerance `json:"recommended,omitempty"`
 }
 

@@ -103,3 +103,15 @@ type Address struct {
 	Link int
 	Addr netip.Addr
 }
+
+// KeyNetMTU limits the packets into which Totem packs messages. Only a restart changes it (remove_ro_entries of exec/cfg.c).
+const KeyNetMTU = "totem.netmtu"
+
+// SmallPackets reports whether a packet of Totem is no larger than a frame of Ethernet. By default it has up to 64 KiB,
+// which knet sends in fragments. If one of those is lost, all must be sent again.
+func (c *Config) SmallPackets() bool {
+	const ethernet = 1500
+	size := c.Values.u32Or(KeyNetMTU, 0)
+
+	return size > 0 && size <= ethernet
+}

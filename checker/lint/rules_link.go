@@ -78,17 +78,17 @@ var linkRules = []Rule{
 		Code:  "link-mode-rr",
 		Finds: "packets alternate between the links (round robin), or Corosync still uses several links although the file has link_mode: passive",
 		Why:   "Links with different delays reorder the ring's packets, and a link that loses packets affects every message.",
-		Fix:   "set link_mode to passive. " + LinkModeRestart(true),
+		Fix:   "set link_mode to passive. " + RestartFor("link_mode", true),
 		edits: true,
 
-		plainFix: "set link_mode to passive. " + LinkModeRestart(false),
+		plainFix: "set link_mode to passive. " + RestartFor("link_mode", false),
 		check: func(c *check) {
 			switch {
 			case c.Config.LinkMode == "rr" && len(c.Config.Links) > 1:
 				c.add(true, "totem.link_mode", nil, "packets alternate between the links (link_mode: rr)")
 			case c.Config.LinkMode == "passive" && c.Status.Parallel:
 				c.add(true, "totem.link_mode", nil, "Corosync still sends over several links, although the file has link_mode: passive")
-				c.found[len(c.found)-1].Advice = corosync.EditAdvice(corosync.AbsentNodes(c.Config, c.Status.Members), LinkModeRestart(c.Proxmox))
+				c.found[len(c.found)-1].Advice = corosync.EditAdvice(corosync.AbsentNodes(c.Config, c.Status.Members), RestartFor("link_mode", c.Proxmox))
 			}
 		},
 	},
@@ -158,13 +158,13 @@ func overlayOf(c *corosync.Config, link int) netip.Prefix {
 	return netip.Prefix{}
 }
 
-// LinkModeRestart says how a changed link_mode takes effect. A node has no quorum while its Corosync restarts.
-func LinkModeRestart(proxmox bool) string {
+// RestartFor says how a changed key takes effect that a reload does not apply. A node has no quorum while its Corosync restarts.
+func RestartFor(key string, proxmox bool) string {
 	first := "stop what would fence a node, such as Pacemaker and SBD"
 	if proxmox {
 		first = "disarm HA"
 	}
 
-	return "A reload does not change link_mode: " + first + ", then restart Corosync on one node after the other. " +
+	return "A reload does not change " + key + ": " + first + ", then restart Corosync on one node after the other. " +
 		"Wait each time until every node is a member again"
 }

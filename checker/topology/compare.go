@@ -60,6 +60,23 @@ func (m *merger) versions() {
 	}
 }
 
+// restarts names the nodes on which a new netmtu is not in force yet.
+func (m *merger) restarts() {
+	if m.current && slices.ContainsFunc(m.in.Status.Runtime.Drift, func(p corosync.Problem) bool { return p.Key == corosync.KeyNetMTU }) {
+		m.c.NeedRestart = append(m.c.NeedRestart, m.c.Local)
+	}
+	for _, v := range m.in.Views {
+		if v.NeedsRestart {
+			m.c.NeedRestart = append(m.c.NeedRestart, v.Node)
+		}
+	}
+
+	slices.Sort(m.c.NeedRestart)
+	for _, id := range m.c.NeedRestart {
+		m.report(RuntimeDrift, m.nodeName(id)+"/netmtu", "the new netmtu is not in force on %s until its Corosync restarts", m.nodeName(id))
+	}
+}
+
 // tokens compares the effective token timeouts of the nodes. If they differ, the node with the shortest one loses the token first.
 func (m *merger) tokens() {
 	for _, v := range slices.SortedFunc(slices.Values(m.in.Views), func(a, b mesh.PeerStatus) int { return cmp.Compare(a.Node, b.Node) }) {

@@ -44,6 +44,7 @@ func Merge(in Input) (Cluster, []finding.Finding) {
 	m.votes()
 	m.versions()
 	m.tokens()
+	m.restarts()
 	m.proxmoxVersion()
 	m.proxmox()
 	return m.c, m.found
@@ -187,7 +188,7 @@ func (m *merger) timeouts() {
 		m.c.Links[i].Timers = written.Params.Timeouts(m.c.Timeouts.Token)
 	}
 	for _, p := range run.Drift {
-		if m.current { // these timers decide when a link or the token is lost
+		if m.current && p.Key != corosync.KeyNetMTU { // these timers decide when a link or the token is lost
 			serious := strings.HasSuffix(p.Key, ".token") || strings.HasSuffix(p.Key, ".consensus") ||
 				strings.Contains(p.Key, "knet_ping_") || strings.Contains(p.Key, "knet_pong_")
 			m.add(RuntimeDrift, serious, p.Key, driftName(p.Key)+": "+p.Reason)

@@ -27,6 +27,9 @@ type Cluster struct {
 	Relief        corosync.Relief // the emergency step; zero unless the daemon's timers are known
 	Quorum        votequorum.Config
 	KnetMTU       int // totem.knet_mtu of the file; 0: knet discovers the MTU
+
+	// NeedRestart has the nodes whose Corosync is known to lack the netmtu of its file, which no reload applies.
+	NeedRestart []uint32
 }
 
 // Node is one configured node.

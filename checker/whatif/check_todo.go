@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // This file lists what Check has found, the most dangerous first. It judges nothing anew.
@@ -97,7 +96,7 @@ func (c *check) timersTodo() []Todo {
 	return []Todo{{
 		Name:    TodoTimers,
 		Text:    fmt.Sprintf("the last link may lose only %s: with more, %s", c.Last().Tolerance.LossText(), harm),
-		Step:    fmt.Sprintf("set %s, with which it may lose %s:", format.TolerantTimers, c.Recommendation.Tolerance.LossText()),
+		Step:    fmt.Sprintf("%s, so that it may lose %s:", c.Recommendation.step, c.Recommendation.Tolerance.LossText()),
 		Command: c.commandFor(c.Recommendation.Change, true),
 	}}
 }

@@ -23,6 +23,9 @@ const (
 	// tolerantPings is the most pings that a link may lose in a row. More would only delay a failover.
 	tolerantPings = 16
 
+	// smallPackets is the netmtu with which a packet of Totem needs no fragments, with encryption and in most tunnels too.
+	smallPackets = 1200
+
 	// moreRetransmits stands in for the other timers in a cluster that is larger than those that were measured.
 	moreRetransmits = 10
 )

@@ -8,27 +8,39 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
-// This file has the restart that a change of link_mode needs: see corosync.LinkUse.
+// This file has the restart that a change of netmtu needs, or one of link_mode: see corosync.LinkUse.
 
-func needsRestart(before, after *corosync.Config) bool { return before.LinkMode != after.LinkMode }
+// restartKey returns a changed key that a reload does not apply, or "".
+func restartKey(before, after *corosync.Config) string {
+	switch {
+	case before.LinkMode != after.LinkMode:
+		return "link_mode"
+	case before.Values[corosync.KeyNetMTU].Text != after.Values[corosync.KeyNetMTU].Text:
+		return "netmtu"
+	}
+
+	return ""
+}
 
 // restartCaution says which restart a change of the file needs, or returns "".
 func restartCaution(before, after *corosync.Config, proxmox bool) string {
-	if !needsRestart(before, after) {
+	key := restartKey(before, after)
+	if key == "" {
 		return ""
 	}
 
-	return lint.LinkModeRestart(proxmox) + "; the steps: " + manual.Page("guide/network.md#change-link_mode")
+	return lint.RestartFor(key, proxmox) + "; the steps: " + manual.Page("guide/network.md#change-link_mode")
 }
 
 // restartSteps returns the steps that follow the reload of a change, if it needs any. members lists the members.
 func restartSteps(before, after *corosync.Config, members string) []manual.Step {
-	if !needsRestart(before, after) {
+	key := restartKey(before, after)
+	if key == "" {
 		return nil
 	}
 
 	return []manual.Step{
-		manual.Do("a reload does not change link_mode. Restart Corosync on one node after the other, and go on only when every node is a member again. "+
+		manual.Do("a reload does not change "+key+". Restart Corosync on one node after the other, and go on only when every node is a member again. "+
 			"Going back needs these restarts too", "systemctl restart corosync", members),
 	}
 }

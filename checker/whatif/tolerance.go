@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -31,7 +32,7 @@ func (t *Tolerance) LossText() string {
 	return fmt.Sprintf("about %.0f %%", 100*t.Loss)
 }
 
-// Recommendation is a set of timers that raises the Tolerance. It is no weak point, and never changes the Answer.
+// Recommendation is a set of timers, or after those a smaller netmtu, that raises the Tolerance. It is no weak point, and never changes the Answer.
 type Recommendation struct {
 	// Text says what the cluster stands, and what it would stand with the set or why there is none.
 	Text string `json:"text"`
@@ -44,6 +45,8 @@ type Recommendation struct {
 	Steps     []manual.Step `json:"steps,omitempty"`
 	Before    []byte        `json:"-"`
 	After     []byte        `json:"-"`
+
+	step string // Change in words
 }
 
 // addTolerance gives each setting its Tolerance, and the answer its Recommendation.
@@ -114,10 +117,14 @@ func (j *judge) recommend(r *Report, now *Setting) error {
 		return err
 	}
 
-	changes := Changes{Set: c.recommendedTimers(round)}
-	if len(changes.Set) == 0 {
-		advice.Text += "; it has the recommended timers"
-		return nil
+	// The timers come first, because HA can stay armed for them.
+	changes, step := Changes{Set: c.recommendedTimers(round)}, "set "+format.TolerantTimers
+	timers := len(changes.Set) > 0
+	if !timers {
+		if advice.Text += "; it has the recommended timers"; c.SmallPackets {
+			return nil
+		}
+		changes.Set, step = []string{fmt.Sprint(corosync.KeyNetMTU, "=", smallPackets)}, "set a smaller netmtu and restart Corosync"
 	}
 
 	var s Setting
@@ -125,14 +132,21 @@ func (j *judge) recommend(r *Report, now *Setting) error {
 		return err
 	}
 	if s.Refused != "" {
-		advice.Text += "; no other timers are recommended, because " + s.Refused
+		if timers {
+			advice.Text += "; no other timers are recommended, because " + s.Refused
+		}
 		return nil
 	}
 
-	advice.Text += fmt.Sprintf(". With %s it stands %s, and %s",
-		format.Count(len(changes.Set), "setting"), s.Tolerance.LossText(), format.Time(s.Tolerance.Gap.Duration()))
-	advice.Change, advice.Tolerance = changes.String(), s.Tolerance
-	advice.Caution = "they fit a token that takes up to " + format.Time(longestRound(s.cluster.Timeouts)) + " around the ring"
+	advice.Change, advice.Tolerance, advice.step = changes.String(), s.Tolerance, step
+	if timers {
+		advice.Text += fmt.Sprintf(". With %s it stands %s, and %s",
+			format.Count(len(changes.Set), "setting"), s.Tolerance.LossText(), format.Time(s.Tolerance.Gap.Duration()))
+		advice.Caution = "they fit a token that takes up to " + format.Time(longestRound(s.cluster.Timeouts)) + " around the ring"
+	} else {
+		advice.Text += ". With smaller packets it stands " + s.Tolerance.LossText() + ", during large writes to /etc/pve too"
+		advice.Caution = "that needs a restart of Corosync on each node, and makes large writes slower"
+	}
 	if j.fenced() {
 		advice.Caution += ". Proxmox neither documents nor tests these values"
 	}

@@ -47,7 +47,7 @@ func fileOf(t *testing.T, sites string, links int, set ...string) Cluster {
 }
 
 // TestRecommendationIsKept follows the recommendation. The cluster then stands what was promised, its healthy ring sends no
-// token again, no failure costs more, and nothing else is recommended.
+// token again, no failure costs more, and no other timers are recommended.
 func TestRecommendationIsKept(t *testing.T) {
 	const ms = time.Millisecond
 
@@ -83,7 +83,7 @@ func TestRecommendationIsKept(t *testing.T) {
 			}
 			after := recommended(t, changed, q.rtt)
 
-			if *after.Last().Tolerance != *advice.Tolerance || !strings.HasSuffix(after.Recommendation.Text, "it has the recommended timers") {
+			if *after.Last().Tolerance != *advice.Tolerance || !strings.Contains(after.Recommendation.Text, "it has the recommended timers") {
 				t.Errorf("before: %s\nafter: %s", advice.Text, after.Recommendation.Text)
 			}
 			if after.Answer != before.Answer || after.Text != before.Text || after.Last().Timers.Freeze != before.Last().Timers.Freeze {
@@ -152,5 +152,27 @@ func TestCureIsKept(t *testing.T) {
 
 	if _, set := c.WithRecommended(0); !slices.Equal(set, []string{"totem.token_retransmit=100", "totem.miss_count_const=2"}) {
 		t.Errorf("got %q", set)
+	}
+}
+
+// TestSmallPackets: the timers are followed by netmtu, with its restarts, and then by nothing.
+func TestSmallPackets(t *testing.T) {
+	c, _ := fileOf(t, "a:3", 2).WithRecommended(0)
+	c, err := ReadCluster("corosync.conf", c.Text, c.Sites, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	r := recommended(t, c, 0)
+	advice, commands := r.Recommendation, commandsOf(Proposal{Steps: r.Recommendation.Steps}, "restart|stop pve-ha")
+	if r.Last().Tolerance.Loss != 0.12 || advice.Change != "--set totem.netmtu=1200" || advice.Tolerance.Loss != 0.25 || len(commands) != 3 {
+		t.Fatalf("%s\n%s\n%q", advice.Text, advice.Change, commands)
+	}
+
+	if c, err = ReadCluster("corosync.conf", advice.After, c.Sites, ""); err != nil {
+		t.Fatal(err)
+	}
+	if r = recommended(t, c, 0); r.Recommendation.Change != "" || *r.Last().Tolerance != *advice.Tolerance {
+		t.Errorf("afterwards: %s", r.Recommendation.Text)
 	}
 }

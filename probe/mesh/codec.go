@@ -28,6 +28,7 @@ const (
 	flagPartial
 	flagHangs
 	flagRelieved
+	flagNeedsRestart
 )
 
 // Layout of a path's first byte: 3 bits of link, 2 of state, 1 of knet, 2 of deliveries.
@@ -169,7 +170,7 @@ func (c *chooser) turn(paths []Path, sequence uint32) {
 }
 
 func appendHeader(buf []byte, v PeerStatus) []byte {
-	buf = append(buf, version, flags(v.Leaving, v.Corosync, v.Quorate, false, v.Hangs, v.Relieved)) // EncodeMax sets flagPartial.
+	buf = append(buf, version, flags(v.Leaving, v.Corosync, v.Quorate, false, v.Hangs, v.Relieved, v.NeedsRestart)) // EncodeMax sets flagPartial.
 	for _, x := range [...]uint64{
 		uint64(v.Node), uint64(v.Sequence), count(v.Interval, time.Microsecond), uint64(v.RingRep), v.RingSeq,
 		uint64(max(v.Members, 0)), count(v.Token, time.Millisecond), v.ConfigVersion, count(v.Pause, time.Millisecond),

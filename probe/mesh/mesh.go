@@ -85,6 +85,9 @@ type PeerStatus struct {
 
 	// Relieved says that its Corosync runs with the timers of the emergency step.
 	Relieved bool
+
+	// NeedsRestart says that its Corosync lacks the netmtu of corosync.conf, which no reload applies.
+	NeedsRestart bool
 }
 
 // DeliveryWindow describes the slots whose deliveries a PeerStatus contains.

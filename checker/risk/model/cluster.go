@@ -22,6 +22,9 @@ type Cluster struct {
 	Mode       totem.LinkMode
 	FastDataUp bool // libknet 1.27 and later
 	Quorum     votequorum.Config
+
+	// SmallPackets is corosync.Config.SmallPackets. The ring of the model has only small ones.
+	SmallPackets bool
 }
 
 // Node is a node of a cluster. Its index in Cluster.Nodes is its number in the model.
@@ -49,7 +52,7 @@ func FromConfig(c *corosync.Config, sites map[string]string, libknet string) (Cl
 	if len(c.Nodes) == 0 || len(c.Links) == 0 || c.Transport != "knet" {
 		return Cluster{}, ErrNoRing
 	}
-	out := Cluster{Totem: c.Totem, Timeouts: c.Timeouts(), FastDataUp: totem.FastDataUp(libknet), Quorum: c.Quorum}
+	out := Cluster{Totem: c.Totem, Timeouts: c.Timeouts(), FastDataUp: totem.FastDataUp(libknet), Quorum: c.Quorum, SmallPackets: c.SmallPackets()}
 	switch c.LinkMode {
 	case "active":
 		out.Mode = totem.Active

@@ -47,7 +47,8 @@ const (
 
 // Step returns the answer for the end of a record.
 func (f *Follower) Step(now time.Time, c model.Cluster, t *trace.Trace) *Answer {
-	if c.Timeouts != f.cluster.Timeouts || !slices.Equal(c.Links, f.cluster.Links) || len(c.Nodes) != len(f.cluster.Nodes) || f.known == nil {
+	sameSettings := c.Timeouts == f.cluster.Timeouts && slices.Equal(c.Links, f.cluster.Links) && c.SmallPackets == f.cluster.SmallPackets
+	if !sameSettings || len(c.Nodes) != len(f.cluster.Nodes) || f.known == nil {
 		f.cluster, f.known = c, map[int]known{}
 	}
 

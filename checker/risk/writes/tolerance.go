@@ -18,8 +18,11 @@ const MostNodes = 16
 // jitter is the most that the line of Tolerance adds to the delay in each direction.
 const jitter = 70 * time.Millisecond
 
-// losses are the figures that Tolerance can have, besides 0. Real daemons were not run for long enough with more.
+// losses are the figures that Tolerance can have, besides 0. Those after the first withLargePackets need small packets:
+// otherwise real daemons paused for longer than Cleared while a file of 30 kB was written.
 var losses = []float64{0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.08, 0.10, 0.12, 0.15, 0.20, 0.25}
+
+const withLargePackets = 9
 
 // Tolerance returns the loss up to which each link of a cluster counts as sound, when it carries the ring alone. The link
 // loses packets between the sites, or between two halves of the cluster if it has one site. delay returns the usual one of a path.
@@ -33,6 +36,9 @@ func Tolerance(c model.Cluster, delay func(trace.Path) time.Duration) float64 {
 
 	lines := linesBetweenSites(c, delay)
 	borne, judged := losses, map[totem.LinkTimeouts]bool{}
+	if !c.SmallPackets {
+		borne = losses[:withLargePackets]
+	}
 
 	for _, link := range c.Links {
 		if judged[link.Timeouts] {
@@ -85,7 +91,7 @@ func pauses(c model.Cluster, lines model.Lines, loss float64) bool {
 
 	var good, bad int
 	for good <= most && bad <= most {
-		if ring, err := c.Ring(lines.Network(c, rng), model.Settings{Rand: rng}); err == nil && longestPause(ring, c, loss, Cleared) < Cleared {
+		if ring, err := c.Ring(lines.Network(c, rng), model.Settings{Rand: rng}); err == nil && longestPause(ring, c, Cleared) < Cleared {
 			good++
 		} else {
 			bad++

@@ -80,6 +80,10 @@ func alone(c model.Cluster, link int) model.Cluster {
 // pause runs the ring of a cluster whose bad paths have some loss. The seed is fixed, so that agents with the same record
 // have the same answer.
 func pause(c model.Cluster, loss float64, network func(*rand.Rand) totem.Network) time.Duration {
+	if beyondModel(c, loss) {
+		return proxmox.WatchdogTimeout
+	}
+
 	rng := rand.New(rand.NewPCG(1, 1))
 
 	runs := runsFor(c)
@@ -88,7 +92,7 @@ func pause(c model.Cluster, loss float64, network func(*rand.Rand) totem.Network
 	times := map[time.Duration]int{}
 	for k := range pauses {
 		if ring, err := c.Ring(network(rng), model.Settings{Rand: rng}); err == nil {
-			pauses[k] = longestPause(ring, c, loss, proxmox.WatchdogTimeout).Round(time.Second)
+			pauses[k] = longestPause(ring, c, proxmox.WatchdogTimeout).Round(time.Second)
 		}
 
 		// No further run can change the median then.
@@ -106,16 +110,17 @@ func runsFor(c model.Cluster) int {
 	return min(mostRuns, max(leastRuns, mostRuns*25/(len(c.Nodes)*len(c.Nodes))))
 }
 
-// On a line with more than heavyLoss, real daemons often pause for about afterLinkDown when knet has taken the link down,
-// although the link and the token are back at once. The ring of the model lacks that, so the measured pause is added.
-const (
-	heavyLoss     = 0.18
-	afterLinkDown = 22 * time.Second
-)
+// beyondModel reports whether a loss is too high for a cluster, whatever the model says. Its ring lacks the large packets
+// of real daemons, which arrive only if all their fragments do. With small packets, more loss was not measured.
+func beyondModel(c model.Cluster, loss float64) bool {
+	const withLarge, withSmall = 0.18, 0.33
+
+	return loss > withSmall || loss > withLarge && !c.SmallPackets
+}
 
 // longestPause follows one write after the other, until a pause is long enough. A write needs all nodes in service, and a
 // rotation of the token for each of its messages.
-func longestPause(ring *totem.Ring, c model.Cluster, loss float64, enough time.Duration) (longest time.Duration) {
+func longestPause(ring *totem.Ring, c model.Cluster, enough time.Duration) (longest time.Duration) {
 	needed := uint64(messages * len(c.Nodes))
 
 	var written time.Duration
@@ -123,9 +128,6 @@ func longestPause(ring *totem.Ring, c model.Cluster, loss float64, enough time.D
 	for now := tick; now <= runFor && longest < enough; now += tick {
 		ring.Run(now)
 		longest = max(longest, now-written)
-		if loss > heavyLoss && ring.Stats().LinkDowns > 0 {
-			longest = max(longest, afterLinkDown)
-		}
 
 		switch passed := ring.Stats().Tokens; {
 		case !ring.Together():

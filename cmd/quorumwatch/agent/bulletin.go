@@ -62,6 +62,7 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	s := j.planner.Settings()
 	v := viewOf(rep, status, s.Interval)
 	v.Relieved = j.merged.cluster.Relief.Active()
+	v.NeedsRestart = slices.Contains(j.merged.cluster.NeedRestart, j.merged.cluster.Local)
 	if p, onlyCorosync := j.pauses(now); p.Longest > 0 {
 		v.Pause = p.Longest
 		v.PauseAgo = now.Sub(p.Ended)

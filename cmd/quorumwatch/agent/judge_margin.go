@@ -85,6 +85,7 @@ func (m *liveMargin) configure(state *merged) {
 		return a.Number == b.Number && a.Timers == b.Timers && a.Priority == b.Priority
 	}
 	if m.plan == state.plan && m.libknet == libknet && maps.Equal(m.guests, state.guests) &&
+		slices.Equal(m.cluster.NeedRestart, state.cluster.NeedRestart) &&
 		m.cluster.Timeouts == state.cluster.Timeouts && slices.EqualFunc(m.cluster.Links, state.cluster.Links, sameLink) {
 		return
 	}
@@ -102,6 +103,7 @@ func (m *liveMargin) configure(state *merged) {
 		return
 	}
 	c = c.WithGuests(state.guests)
+	c.SmallPackets = c.SmallPackets && len(state.cluster.NeedRestart) == 0
 	if state.cluster.Timeouts.Token > 0 {
 		c.Timeouts = state.cluster.Timeouts
 	}

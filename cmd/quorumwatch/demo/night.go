@@ -11,6 +11,8 @@ import (
 
 // This file has the tour that plays one bad night twice: with the default timers, and with the recommended ones.
 
+const nightLoss = 0.12
+
 // nightLine returns the line of that night, with a state of link 1. Beside real daemons it has let the watchdogs expire
 // with the default timers (docs/figures.md).
 func nightLine(spare simnet.Link) impairment {
@@ -18,7 +20,7 @@ func nightLine(spare simnet.Link) impairment {
 		if link == 1 {
 			return spare
 		}
-		return simnet.Link{Loss: 0.15, Jitter: 70 * time.Millisecond}
+		return simnet.Link{Loss: nightLoss, Jitter: 70 * time.Millisecond}
 	}}
 }
 
@@ -28,14 +30,14 @@ func nightSteps() []step {
 
 	return []step{
 		{text: "the cluster has the default timers. `quorumwatch check` recommends others, but nobody has set them", stays: 20 * time.Second},
-		{text: "first night: link 0 to site b loses 15 % of the packets", fault: lossy, until: (*Demo).hasWarned, stays: 10 * time.Second},
+		{text: "first night: link 0 to site b loses 12 % of the packets", fault: lossy, until: (*Demo).hasWarned, stays: 10 * time.Second},
 		{text: "first night: link 1 fails too, and nobody is awake", fault: last, until: (*Demo).hasFenced, stays: 15 * time.Second},
 		{text: "nodes were fenced. In the morning the links are repaired, and HA starts the guests again", until: (*Demo).isSafe, stays: 5 * time.Second},
 		{
 			text:  "the administrator runs the commands of `quorumwatch advise`, with HA armed",
 			begin: (*Demo).applyRecommended, until: (*Demo).hasRecommended, stays: 15 * time.Second,
 		},
-		{text: "second night: link 0 to site b loses 15 % of the packets again. The first night has used up this hour's warnings", fault: lossy, stays: 40 * time.Second},
+		{text: "second night: link 0 to site b loses 12 % of the packets again. The first night has used up this hour's warnings", fault: lossy, stays: 40 * time.Second},
 		{text: "second night: link 1 fails too, and nobody is awake", fault: last, stays: 2 * time.Minute},
 		{text: "the links are repaired. The tour is over, and the Month has both nights"},
 	}
@@ -60,5 +62,5 @@ func (d *Demo) applyRecommended() error {
 // hasRecommended reports whether the node that is shown has confirmed those timers.
 func (d *Demo) hasRecommended() bool {
 	r := d.Report()
-	return r != nil && r.Tolerance != nil && r.Tolerance.Recommended == nil
+	return r != nil && r.Tolerance != nil && r.Tolerance.Loss >= nightLoss
 }

@@ -44,7 +44,7 @@ func TestNights(t *testing.T) {
 				t.Error("the warning does not offer the timers")
 			case n == fenced && !off:
 				t.Error("no node was fenced with the default timers")
-			case n == applied && !strings.Contains(status, "all members run the timers of corosync.conf"):
+			case n == applied && !strings.Contains(status, "Stands about 12 % loss on the last link, with the settings that all members run"):
 				t.Error("the timers are not confirmed")
 			case n >= applied && (off || unsafe || says("may be fenced")):
 				t.Errorf("step %d: with the timers a node was fenced, or said to be in danger", n)

@@ -45,7 +45,7 @@ func playDropouts(t *testing.T, w *silentLine) {
 
 	// A dropout that comes close to a split has its page and its all-clear.
 	sent, rings := w.dropOut(6, length, 93*time.Second)
-	if count := len(w.Messages()); rings > 0 && (count == 0 || count > 3 || !strings.Contains(sent, "set `")) {
+	if count := len(w.Messages()); rings > 0 && (count == 0 || count > 3 || !strings.Contains(sent, "quorumwatch advise")) {
 		t.Errorf("%d messages, want one to three, with a cure", count)
 	}
 	if rings == 0 {
