@@ -48,7 +48,10 @@ func (c *check) todo(v checkVerdict) []Todo {
 
 // faultTodo returns the present faults, and those of the past that the answer follows from.
 func (c *check) faultTodo(v checkVerdict) (all []Todo) {
-	if last := c.Last(); last.needsRepair() {
+	if c.hasCure() {
+		step := "repair that, or else " + cureText(c.Fault.Instruction.Cure) + ":"
+		all = append(all, Todo{Name: TodoFault, Text: c.Fault.Fault.Text.String(), Step: step, Command: "quorumwatch advise"})
+	} else if last := c.Last(); last.needsRepair() {
 		all = append(all, Todo{Name: TodoFault, Text: last.repairStep().Text, Step: "see where to look:", Command: "quorumwatch status"})
 	}
 	if v.ground == troubledLately || v.ground == safeButFaulty && all == nil {
@@ -62,7 +65,8 @@ func (c *check) faultTodo(v checkVerdict) (all []Todo) {
 // limitTodo returns those of some limits that have a status. The findings stand for that of the configuration.
 func (c *check) limitTodo(limits []Limit, status Status) (all []Todo) {
 	for _, l := range limits {
-		if l.Status == status && l.Name != LimitConfig && !l.onlyFaults {
+		told := l.onlyFaults || l.Name == LimitLoss && c.hasCure()
+		if l.Status == status && l.Name != LimitConfig && !told {
 			todo := Todo{Name: l.Name, Text: limitLeads[l.Name] + cmp.Or(l.rest, l.Text), Step: l.Cure}
 			if p := c.proposalFor(l.Name); p != nil && l.Cure == c.cure(l.Name) {
 				todo.Step, todo.Command = p.Text+":", c.commandFor(p.Change, p.After != nil)
