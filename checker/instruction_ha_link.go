@@ -10,8 +10,8 @@ import (
 
 // This file words the steps for a link that is too bad for HA.
 
-// onLastLink words the repair of a last link that is too bad. The emergency step is no part of it: that is for somebody
-// who is logged in.
+// onLastLink words the repair of a last link that is too bad. It leaves out the emergency step, which needs
+// somebody who is logged in.
 func (in InstructionWords) onLastLink() (w wording) {
 	if in.Action != incident.ActionRelieveRing {
 		return wording{}

@@ -80,7 +80,7 @@ type Mitigation struct {
 	Failover       format.Seconds `json:"failover,omitempty"`
 	FailoverBefore format.Seconds `json:"failover_before,omitempty"`
 
-	// ForHA says that it also lets HA bear a link that is too bad for it.
+	// ForHA is true if the setting also keeps a bad link from fencing nodes.
 	ForHA bool `json:"for_ha,omitempty"`
 
 	// Step numbers the settings for one corosync.conf from 1, the cheapest first. Agents agree on a mitigation by it.

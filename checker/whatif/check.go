@@ -102,7 +102,7 @@ type Limit struct {
 	Text   string `json:"text"`
 	Cure   string `json:"cure,omitempty"` // change that would make it pass; "" with Fail: no configuration does
 
-	// If Text names the present faults, rest is its other part, and onlyFaults says that the limit would pass without them.
+	// rest is Text without the present faults, if it names some. onlyFaults is true if the limit would pass without them.
 	rest       string
 	onlyFaults bool
 }

@@ -27,7 +27,7 @@ const (
 	TodoSites  = "sites"
 )
 
-// limitLeads begin the texts of the limits that do not say what they mean.
+// limitLeads has an introduction for each limit whose text has only figures or names.
 var limitLeads = map[string]string{
 	LimitLoss:  "packets are lost or late: ",
 	LimitDelay: "the round trip is long: ",

@@ -16,7 +16,7 @@ type JobLimit struct {
 	Limit  int64     `json:"bwlimit,omitempty"`
 	Filled time.Time `json:"filled,omitzero"`
 
-	// Set says that all those jobs have it by now.
+	// Set is true if all jobs of this kind have the limit now.
 	Set bool `json:"set,omitempty"`
 
 	Text    string `json:"text"`

@@ -32,7 +32,7 @@ func (t *Tolerance) LossText() string {
 	return fmt.Sprintf("about %.0f %%", 100*t.Loss)
 }
 
-// Recommendation is a set of timers, or after those a smaller netmtu, that raises the Tolerance. It is no weak point, and never changes the Answer.
+// Recommendation is a change that raises the Tolerance: first other timers, then a smaller netmtu. It never changes the Answer.
 type Recommendation struct {
 	// Text says what the cluster stands, and what it would stand with the set or why there is none.
 	Text string `json:"text"`
@@ -159,7 +159,7 @@ func (j *judge) recommend(r *Report, now *Setting) error {
 	return nil
 }
 
-// tryTolerant computes the figures of a set, and says why it is no gain, or returns "".
+// tryTolerant computes the figures of a set. It returns why the set does not help, or "".
 func (j *judge) tryTolerant(s *Setting, changes Changes, now *Setting) (refused string, err error) {
 	changed, err := now.cluster.With(changes)
 	if err != nil {

@@ -32,7 +32,7 @@ func nightSteps() []step {
 		{text: "the cluster has the default timers. `quorumwatch check` recommends others, but nobody has set them", stays: 20 * time.Second},
 		{text: "first night: link 0 to site b loses 12 % of the packets", fault: lossy, until: (*Demo).hasWarned, stays: 10 * time.Second},
 		{text: "first night: link 1 fails too, and nobody is awake", fault: last, until: (*Demo).hasFenced, stays: 15 * time.Second},
-		{text: "nodes were fenced. In the morning the links are repaired, and HA starts the guests again", until: (*Demo).isSafe, stays: 5 * time.Second},
+		{text: "in the morning the links are repaired, and HA starts the guests of any fenced node again", until: (*Demo).isSafe, stays: 5 * time.Second},
 		{
 			text:  "the administrator runs the commands of `quorumwatch advise`, with HA armed",
 			begin: (*Demo).applyRecommended, until: (*Demo).hasRecommended, stays: 15 * time.Second,
