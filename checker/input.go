@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -41,7 +42,7 @@ type Input struct {
 	Writes        *writes.Answer         // whether HA bears each link alone; nil: not known
 	Tolerance     *Tolerance             // nil: not known
 	LossAnalysis  *incident.LossAnalysis // of the lines in the record; nil: none yet
-	Measured      []incident.Measurement // times and counts of loss and queues, from the record
+	Periods       *period.Account        // of all paths in the record; nil: none yet
 	Proxmox       proxmox.Snapshot       // state of Proxmox VE; the zero value: unknown
 	FenceLog      proxmox.FenceLog       // events in this node's log about its fencing
 	Lint          []Finding              // weak points of file, daemon and this node's interfaces

@@ -1,12 +1,14 @@
 package checker
 
 import (
+	"math"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
@@ -38,6 +40,8 @@ type Report struct {
 	Host      Host             `json:"host"`
 	Paths     []Path           `json:"paths"`             // this node's own, by peer and link
 	Mesh      []MeshRow        `json:"mesh,omitempty"`    // the peers' paths, from their bulletins
+	Lines     []period.Line    `json:"lines"`             // the paths that lose or delay packets now, worst first
+	Periods   *period.Account  `json:"-"`                 // of all paths; nil in a Report that was read from JSON
 	Outcome   *Outcome         `json:"outcome,omitempty"` // effect of the present cut, if there is one
 	HA        *HA              `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
 	Proxmox   *ProxmoxView     `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
@@ -180,9 +184,6 @@ type Path struct {
 
 	// Flapping is true while a lost ping may explain that knet has lost its link to a peer without an agent.
 	Flapping bool `json:"-"`
-
-	// LostProbes goes into the bulletin. It is nil unless the path has just lost some.
-	LostProbes *mesh.Loss `json:"-"`
 }
 
 // RTT is the round-trip estimate, without the time in the reflector, smoothed as in RFC 6298.
@@ -207,6 +208,20 @@ type Window struct {
 	RTT              Quantiles `json:"rtt"`
 	Jitter           Seconds   `json:"jitter"`           // mean difference between successive round trips
 	Bursts           []uint64  `json:"bursts,omitempty"` // [i]: runs of i+1 lost probes in a row; the tenth: ten or more
+}
+
+// PacketLoss returns the share of the packets that were lost. A probe and its answer are two, and an outage takes all of both.
+func (w Window) PacketLoss() float64 {
+	if stats.OneWay(w.LostForward, w.LostBackward) {
+		return w.LossRatio
+	}
+
+	var outage float64
+	if w.WorstGap.Duration() >= time.Second {
+		outage = min(w.LossRatio, format.Ratio(w.WorstGap.Duration(), w.Covered.Duration()))
+	}
+
+	return 1 - math.Sqrt(max(0, (1-outage)*(1-w.LossRatio)))
 }
 
 // Quantiles of the RTT in a window.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -29,6 +30,7 @@ type Point struct {
 	Lost         uint64          `json:"lost,omitempty"` // in either direction; the next two count those with a known direction
 	LostForward  uint64          `json:"lost_forward,omitempty"`
 	LostBackward uint64          `json:"lost_backward,omitempty"`
+	Lossy        Lossy           `json:"lossy,omitzero"`
 	Least        checker.Seconds `json:"rtt_min,omitempty"`
 	Median       checker.Seconds `json:"rtt_p50,omitempty"`
 	P99          checker.Seconds `json:"rtt_p99,omitempty"`
@@ -40,7 +42,33 @@ type Point struct {
 	TokenLosses uint64          `json:"token_losses,omitempty"` // reported by Corosync
 	Quorum      checker.Tri     `json:"quorum,omitempty"`       // no: this node was without quorum for some of the time
 
+	// HasPeriods is false for a point of a release before 0.8. Only its counters show its loss, and they include outages.
+	HasPeriods bool `json:"has_periods,omitempty"`
+
 	trips stats.Histogram
+}
+
+// Lossy is the worst lossy period that has reached into a Point, as far as it was counted then.
+type Lossy struct {
+	From time.Time `json:"from"`
+	period.Count
+}
+
+// Worse returns the worse of two periods, or the later count if both are the same one. Either may be zero.
+func (l Lossy) Worse(o Lossy) Lossy {
+	if same := l.From.Sub(o.From).Abs() <= time.Second; same && o.Sent > l.Sent || !same && o.Exceeds(l.Count) {
+		return o
+	}
+
+	return l
+}
+
+// SetPeriods notes what the periods of its path say about the time of a point.
+func (p *Point) SetPeriods(periods []period.Period) {
+	p.HasPeriods = true
+	if worst, found := period.Worst(periods); found {
+		p.Lossy = Lossy{worst.Since.Truncate(time.Second), worst.Loss()}
+	}
 }
 
 // NewPath returns the point of a path from the result of stats.Path.Past.
@@ -67,6 +95,7 @@ func (p *Point) merge(o *Point) {
 
 // mergeNumbers is merge without the round trips.
 func (p *Point) mergeNumbers(o *Point) {
+	p.HasPeriods = o.HasPeriods && (p.HasPeriods || p.Length == 0)
 	p.Length += o.Length
 	p.WorstGap, p.HighestGap = max(p.WorstGap, o.WorstGap), max(p.HighestGap, o.HighestGap)
 	p.Sent += o.Sent
@@ -74,6 +103,9 @@ func (p *Point) mergeNumbers(o *Point) {
 	p.LostForward += o.LostForward
 	p.LostBackward += o.LostBackward
 	p.TokenLosses += o.TokenLosses
+	if o.Lossy.Lost > 0 {
+		p.Lossy = p.Lossy.Worse(o.Lossy)
+	}
 	if o.Token > 0 {
 		p.Token = o.Token
 	}
@@ -87,22 +119,34 @@ func (p *Point) quantiles() {
 }
 
 // numbers returns a point's fields as they are written, in an order that never changes: new ones are added at the end.
-func (p *Point) numbers(offset time.Duration) [11]uint64 {
+func (p *Point) numbers(offset time.Duration) []uint64 {
 	us := func(d checker.Seconds) uint64 { return uint64(max(0, d.Duration()) / time.Microsecond) }
-	return [...]uint64{
+	all := []uint64{
 		uint64(offset / time.Second), us(p.Length), us(p.WorstGap), p.Sent, p.Lost, p.LostForward, p.LostBackward,
 		us(p.Token), us(p.HighestGap), p.TokenLosses, uint64(p.Quorum),
 	}
+	if p.HasPeriods || p.Lossy.Lost > 0 {
+		all = append(all, map[bool]uint64{true: 1}[p.HasPeriods])
+	}
+	if l := p.Lossy; l.Lost > 0 {
+		all = append(all, uint64(l.From.Unix()), us(l.Over), l.Lost, l.Sent)
+	}
+
+	return all
 }
 
 // setNumbers is the reverse of numbers.
-func (p *Point) setNumbers(begin time.Time, v [11]uint64) {
+func (p *Point) setNumbers(begin time.Time, v *[16]uint64) {
 	us := func(n uint64) checker.Seconds {
 		return checker.Seconds(min(n, uint64(MaxAge/time.Microsecond)) * uint64(time.Microsecond))
 	}
 	p.At, p.Length, p.WorstGap = begin.Add(time.Duration(v[0]%3600)*time.Second), us(v[1]), us(v[2])
 	p.Sent, p.Lost, p.LostForward, p.LostBackward = v[3], v[4], v[5], v[6]
 	p.Token, p.HighestGap, p.TokenLosses, p.Quorum = us(v[7]), us(v[8]), v[9], checker.Tri(min(v[10], uint64(checker.No)))
+	p.HasPeriods, p.Lossy = v[11] > 0, Lossy{}
+	if v[14] > 0 {
+		p.Lossy = Lossy{time.Unix(int64(uint32(v[12])), 0), period.Count{Lost: min(v[14], v[15]), Sent: v[15], Over: us(v[13])}}
+	}
 }
 
 // append appends a point to a value that begins at an instant.
@@ -142,7 +186,7 @@ func (p *Point) takeNumbers(value []byte, begin time.Time) (rest []byte, err err
 	}
 	value = value[1:]
 
-	var numbers [11]uint64
+	var numbers [16]uint64
 	for i := range count {
 		n, size := binary.Uvarint(value)
 		if size <= 0 {
@@ -153,7 +197,7 @@ func (p *Point) takeNumbers(value []byte, begin time.Time) (rest []byte, err err
 		}
 	}
 
-	p.setNumbers(begin, numbers)
+	p.setNumbers(begin, &numbers)
 	return value, nil
 }
 

@@ -1,6 +1,10 @@
 package incident
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/period"
+)
 
 // Evidence is the input of a Step: all observations at one instant.
 type Evidence struct {
@@ -14,7 +18,7 @@ type Evidence struct {
 	Peers    []PeerIncident
 
 	LossAnalysis *LossAnalysis // nil: none has been made yet
-	Measured     []Measurement
+	Periods      *period.Account
 	Raised       []RaisedPath
 	Countdowns   []Countdown
 	LinkNumbers  []int // ascending; nil: the links are numbered from 0 without a gap

@@ -1,6 +1,8 @@
 package incident
 
 import (
+	"slices"
+
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -111,4 +113,23 @@ func (i *Incident) Effect(kind EffectKind) format.Text {
 	}
 
 	return format.Text{}
+}
+
+// Includes reports whether the words for the target include a path.
+func (t Target) Includes(p Path) bool {
+	has := func(nodes []model.NodeRef, id uint32) bool {
+		return slices.ContainsFunc(nodes, func(n model.NodeRef) bool { return n.ID == id })
+	}
+	joins := func(near, far uint32) bool { return has(t.Nodes, near) && has(t.Across, far) }
+
+	switch {
+	case t.Link != AllLinks && t.Link != p.Link:
+		return false
+	case t.Kind == TargetPath, t.Kind == TargetLine, t.Kind == TargetNetwork && len(t.Nodes) > 1:
+		return joins(p.A, p.B) || joins(p.B, p.A)
+	case t.Kind == TargetNetwork:
+		return has(t.Nodes, p.A) || has(t.Nodes, p.B)
+	}
+
+	return true
 }

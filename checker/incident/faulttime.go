@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -21,23 +22,17 @@ type Period struct {
 	To time.Time `json:"to,omitzero"`
 
 	// Loss counts the packets in that time, outside of outages. LossBefore is the share that the same paths lost before it.
-	Loss       Count   `json:"loss,omitzero"`
-	LossBefore float64 `json:"loss_before,omitempty"`
+	Loss       period.Count `json:"loss,omitzero"`
+	LossBefore float64      `json:"loss_before,omitempty"`
+
+	// WorstLoss counts those of the worst period in that time.
+	WorstLoss period.Count `json:"worst_loss,omitzero"`
 
 	// Lasts says that the incident has ended, and its fault has not.
 	Lasts bool `json:"lasts,omitempty"`
 
 	// Opened is when the first incident of the fault opened. It is zero if that is the incident's own time.
 	Opened time.Time `json:"opened,omitzero"`
-}
-
-// Measurement is what the record of the paths shows about one loss or queue.
-type Measurement struct {
-	Key    string
-	Period Period // Its Opened names the fault.
-
-	// Stopped says that a loss has spared more packets since Period.To than chance explains.
-	Stopped bool
 }
 
 // Span returns the beginning of an incident's fault, and its last sign. Lists, pages and messages all show these two times.
@@ -127,7 +122,7 @@ func (i *Incident) absorbPeriod(part *Incident) {
 	}
 }
 
-// followPeriod adds the signs that are no symptoms: unusual round trips, the gaps of a line, and lost packets in the record.
+// followPeriod adds the signs that are no symptoms: unusual round trips, the gaps of a line, and the periods of the paths.
 func (s *State) followPeriod(e *Evidence, i *Incident) {
 	if i.Unusual != nil {
 		i.seenAt(e.Now)
@@ -140,27 +135,9 @@ func (s *State) followPeriod(e *Evidence, i *Incident) {
 		}
 	}
 
-	if m := e.measurementOf(i); m != nil {
-		i.adopt(m.Period)
+	if e.Periods != s.periods {
+		i.followPaths(e.Periods, EndOfPrevious(i, s.Past, s.Lasting))
 	}
-}
-
-// QueueFades is how long the symptoms of a queue may outlast it.
-const QueueFades = 15 * time.Second
-
-// adopt takes the times and counts that the record has.
-func (i *Incident) adopt(measured Period) {
-	// Since may be the beginning of a whole record, from which the loss analysis has counted.
-	from := measured.From
-	if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.Period.From.IsZero() {
-		from = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
-	}
-	i.Period.From, i.Period.Loss, i.Period.LossBefore = from, measured.Loss, measured.LossBefore
-
-	if HasQueue(i) && i.Period.To.Sub(measured.To) < QueueFades {
-		i.Period.To = measured.To
-	}
-	i.seenAt(measured.To)
 }
 
 // EndOfPrevious returns the last sign of the faults that the place of an incident had before. It is zero if there were none.
@@ -179,17 +156,6 @@ func EndOfPrevious(i *Incident, others ...[]Incident) (end time.Time) {
 
 // firstOpened returns when the first incident of the fault opened. Together with the key it names the fault.
 func (i *Incident) firstOpened() time.Time { return cmp.Or(i.Period.Opened, i.Opened) }
-
-// measurementOf returns what the record shows about the fault of an incident, or nil.
-func (e *Evidence) measurementOf(i *Incident) *Measurement {
-	for k := range e.Measured {
-		if m := &e.Measured[k]; m.Key == i.Key && m.Period.Opened.Round(0).Equal(i.firstOpened().Round(0)) {
-			return m
-		}
-	}
-
-	return nil
-}
 
 const (
 	// A fault that has come once is repaired after this time without evidence.

@@ -1,9 +1,9 @@
 package incident
 
 import (
-	"math"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -16,11 +16,9 @@ type Figure struct {
 	// Wait is how much longer than usual a round trip takes. For jitter it is the longest wait since the Figure before.
 	Wait format.Seconds `json:"wait,omitempty"`
 
-	Loss          Count         `json:"loss,omitzero"`
+	// Loss is that of the present period. It is zero while the paths are sound.
+	Loss          period.Count  `json:"loss,omitzero"`
 	Interruptions Interruptions `json:"spells,omitzero"`
-
-	// Preliminary says that Loss is the count of the probes, from before a loss analysis had one.
-	Preliminary bool `json:"-"`
 
 	// longest is the longest wait since At.
 	longest format.Seconds
@@ -54,27 +52,15 @@ func (f Figure) changesTo(present Figure) bool {
 	grows := func(from, to format.Seconds) bool { return float64(to) > figureChangesBy*float64(from) }
 	was, is := f.Interruptions, present.Interruptions
 
-	return grows(f.Wait, present.Wait) || f.Loss.differsFrom(present.Loss) ||
+	return grows(f.Wait, present.Wait) || !f.Shows(present.Loss) ||
 		(was.Count == 0) != (is.Count == 0) || grows(was.LongestGap, is.LongestGap) || grows(was.LongestDelay, is.LongestDelay)
 }
 
-// differsFrom reports whether two counts are clearly those of different losses.
-func (c Count) differsFrom(o Count) bool {
-	if c.Lost == 0 || o.Lost == 0 {
-		return c.Lost != o.Lost
-	}
+// Shows reports whether the Figure may stand for a loss. Each node holds its own, and two of them must not be far apart.
+func (f Figure) Shows(loss period.Count) bool {
+	const within = 1.08
 
-	low, high := min(c.Ratio(), o.Ratio()), max(c.Ratio(), o.Ratio())
+	shown, present := f.Loss.Ratio(), loss.Ratio()
 
-	return high > figureChangesBy*low && !c.Fits(o.Ratio(), o.Sent)
-}
-
-// Fits reports whether chance explains that another count of the same loss has found a share of some packets lost.
-func (c Count) Fits(share float64, packets uint64) bool {
-	const deviations = 3
-
-	own, other := float64(max(c.Sent, 1)), float64(max(packets, 1))
-	pooled := (float64(c.Lost) + share*other) / (own + other)
-
-	return math.Abs(c.Ratio()-share) <= deviations*math.Sqrt(pooled*(1/own+1/other))
+	return max(shown, present) <= within*min(shown, present)
 }

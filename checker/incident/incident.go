@@ -3,6 +3,7 @@ package incident
 import (
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -113,14 +114,11 @@ type Incident struct {
 	// Flaps is zero unless the fault is a member of a bond.
 	Flaps Flaps `json:"flaps,omitzero"`
 
-	// Probes counts the worst ten seconds of its paths, or the time since the loss began. A Line later replaces it.
-	Probes Count `json:"probes,omitzero"`
+	// Probes is the count of the newest lossy period of its paths. A Line later replaces it.
+	Probes period.Count `json:"probes,omitzero"`
 
 	// Figure has the numbers in its words.
 	Figure Figure `json:"figure,omitzero"`
-
-	// InBursts says that the paths of this node have lost their probes in a few short runs so far.
-	InBursts bool `json:"-"`
 
 	// MutedBy is Muted without the reason that a person has typed.
 	MutedBy string `json:"muted_by,omitempty"`

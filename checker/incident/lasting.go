@@ -124,7 +124,7 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 func (s *State) hasStopped(e *Evidence, fault *Incident) bool {
 	const missedGaps = 5
 
-	if m := e.measurementOf(fault); e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && (m == nil || !m.Stopped) {
+	if e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && !fault.lossHasStopped(e.Periods) {
 		return false
 	}
 	if fault.Line == nil || fault.Line.Interruptions.Count == 0 {

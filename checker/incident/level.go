@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -173,9 +174,9 @@ func (s *State) judge(e *Evidence, i *Incident) {
 
 	switch {
 	case i.Line != nil && i.Line.Loss.Lost > 0:
-		in.Loss = i.Line.Loss.forPolicy()
-	case losesNow && !i.InBursts:
-		in.Loss = i.Probes.forPolicy()
+		in.Loss = forPolicy(i.Line.Loss)
+	case losesNow:
+		in.Loss = forPolicy(i.Probes)
 	}
 
 	place.Record, i.Verdict = place.Step(in)
@@ -271,6 +272,6 @@ func riskOf(rate forecast.Rate, since time.Time) policy.Risk {
 	return policy.Risk{PerHour: rate.PerHour, Low: rate.Low, High: rate.High, Basis: policy.Predicted, Since: since}
 }
 
-func (c Count) forPolicy() policy.Count {
+func forPolicy(c period.Count) policy.Count {
 	return policy.Count{Lost: c.Lost, Sent: c.Sent, Over: c.Over.Duration()}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -19,7 +20,7 @@ type PersistentFault struct {
 	Since time.Time `json:"since"`
 
 	// Loss counts the packets of the directions that lose some. It is zero if the line only has interruptions.
-	Loss Count `json:"loss,omitzero"`
+	Loss period.Count `json:"loss,omitzero"`
 
 	// Peaks is zero unless the loss keeps rising and falling. Loss then includes the calm times.
 	Peaks Peaks `json:"peaks,omitzero"`
@@ -40,18 +41,8 @@ type PersistentFault struct {
 	Paths []Path `json:"-"`
 
 	// Counts has the packets of each path on the links that lose some, and of the sound paths of others, in the time of Loss.
-	Counts map[Path]Count `json:"-"`
+	Counts map[Path]period.Count `json:"-"`
 }
-
-// Count is how many packets were lost in some time. A probe and its answer are two packets.
-type Count struct {
-	Lost uint64         `json:"lost"`
-	Sent uint64         `json:"sent"`
-	Over format.Seconds `json:"over"`
-}
-
-// Ratio returns the share of the packets that were lost.
-func (c Count) Ratio() float64 { return float64(c.Lost) / float64(max(c.Sent, 1)) }
 
 // Peaks are the times in which a line lost far more packets than in between.
 type Peaks struct {

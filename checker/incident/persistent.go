@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -120,7 +120,7 @@ func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 
 	besideOwner := func(x Path) bool { return p.crosses(x) && (owner == nil || !owner.Place.crosses(x)) }
 	for path, count := range whole.Counts {
-		if count.Lost >= onset.FewLost && besideOwner(path) {
+		if count.Lost >= period.FewLost && besideOwner(path) {
 			return true
 		}
 	}

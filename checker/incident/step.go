@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -25,6 +26,8 @@ type State struct {
 	began time.Time // first Step since the agent started
 	bad   badPaths  // by path and kind
 	costs []Cost    // waiting for an incident
+
+	periods *period.Account // of the last Step
 
 	tokenLostAt time.Time // when a lost token was last attributed to an incident
 	tuned       time.Time // LossAnalysis.Tuned of the last Step
@@ -126,6 +129,7 @@ func (s State) Step(e Evidence) State {
 	next.reopen(&e)
 	next.joinPieces(&e)
 	next.joinStalls(&e)
+	next.periods = e.Periods
 	return next
 }
 
@@ -138,6 +142,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 		began:   cmp.Or(s.began, e.Now),
 		costs:   slices.Concat(s.costs, e.Costs),
 
+		periods:     s.periods,
 		tokenLostAt: s.tokenLostAt,
 		tuned:       s.tuned,
 	}

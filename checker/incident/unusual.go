@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -147,7 +148,7 @@ func (i *Incident) takeRise(now time.Time, u unusualPlace) {
 
 	if i.resting && i.Line == nil && len(i.Alarm.Starts) == 0 && i.Verdict.ActiveLevel <= policy.Unusual {
 		i.Cause, i.Evidence = Delay, map[Cause]format.Seconds{Delay: format.Seconds(firstStep)}
-		i.Probes, i.Reason = Count{}, ""
+		i.Probes, i.Reason = period.Count{}, ""
 	}
 	if i.Cause.IsLossOrDelay() {
 		for _, p := range u.paths {

@@ -183,6 +183,8 @@ func TestPeerRestartsAgent(t *testing.T) {
 	bad := windows(1200, 30)
 	bad[3].WorstGap = 1500 * time.Millisecond
 	s.linesTo("b1", nil)[0].windows = bad
+	back := int((recordedFor + s.now) / interval)
+	losing(func(slot int) bool { return slot >= back-30 && slot < back })(s)
 	since := s.now
 	s.run(30 * time.Second)
 	for _, code := range []string{"path-loss:b1/link0", "low-margin:b1"} {

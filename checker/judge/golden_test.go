@@ -167,7 +167,7 @@ func TestSchemaDocumented(t *testing.T) {
 		text := sections[section]
 		for i := range ty.NumField() {
 			f := ty.Field(i)
-			if !f.IsExported() && !f.Anonymous { // It is not in the JSON.
+			if !f.IsExported() && !f.Anonymous || f.Tag.Get("json") == "-" { // It is not in the JSON.
 				continue
 			}
 

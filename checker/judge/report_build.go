@@ -44,6 +44,8 @@ func buildReport(
 		Host:      checker.Host{Pause: checker.Seconds(f.In.Host.Pause), PauseAt: f.In.Host.At, WorstPause: checker.Seconds(f.WorstPause)},
 		Paths:     buildPaths(f, shared.windows),
 		Mesh:      shared.mesh.rows,
+		Lines:     f.Lines,
+		Periods:   f.In.Periods,
 		Outcome:   f.Split,
 		HA:        f.HA,
 		Proxmox:   buildProxmoxView(f),

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -64,7 +63,6 @@ func buildPath(out *checker.Path, f *facts.Facts, p *facts.Path) {
 	out.Flows = obs.Flows
 	out.Queue = p.Queue
 	out.Rise = p.Rise
-	out.LostProbes = describe.LossBulletin(p, f)
 	out.RTT = checker.RTT{
 		Known:    s.RTT.Known,
 		Smoothed: checker.Seconds(s.RTT.Smoothed),
@@ -114,7 +112,7 @@ func flaws(p *facts.Path) string {
 	if p.Queue.Full() {
 		notes = append(notes, "packets wait")
 	}
-	if p.Loss == facts.LossMatters {
+	if p.Loss.Matters() {
 		notes = append(notes, "loss")
 	}
 	if p.Counted != "" {

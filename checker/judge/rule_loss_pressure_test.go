@@ -13,7 +13,7 @@ import (
 func TestPressureExplainsNoLoss(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	for _, l := range s.linesTo("b1", nil) {
-		l.windows = windows(1200, 100)
+		l.windows, l.loses = windows(1200, 100), every(12, 1)
 	}
 	s.edit = func(in *checker.Input) {
 		in.Counters = []counters.Counter{{Links: counters.AllLinks, Owner: "programs", Name: "pressure/cpu", Value: 10171}}

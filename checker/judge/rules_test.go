@@ -110,7 +110,10 @@ func withWindows(ws func() []stats.Window, links ...int) func(*scene) {
 }
 
 func networkRules() []ruleTest {
-	one := func() []stats.Window { return windows(1200, 12) }
+	one := func(s *scene) {
+		withWindows(func() []stats.Window { return windows(1200, 12) })(s)
+		losing(every(90, 1))(s)
+	}
 	spread := func(p99 time.Duration) func() []stats.Window {
 		return func() []stats.Window {
 			ws := windows(1200, 0)
@@ -125,48 +128,24 @@ func networkRules() []ruleTest {
 		{name: "lint findings are copied", setup: func(s *scene) {
 			s.in.Lint = []checker.Finding{{Code: "single-link", Severity: checker.Info, Subject: "link0", Title: format.TextOf("t")}, {Code: "bond-mode", Severity: checker.Warning, Subject: "bond0", Title: format.TextOf("t")}}
 		}, want: []string{"single-link:link0 info", "bond-mode:bond0 warning"}, worst: checker.Warning},
-		{name: "one percent on the only link", setup: withWindows(one), want: []string{"path-loss:b1/link0 warning"}, title: "1.0 % of its round trips"},
-		{name: "one percent beside a healthy link", links: 2, setup: withWindows(one, 0), want: []string{"path-loss:b1/link0 info", "!path-loss:b1/link1"}},
-		{name: "a little loss", setup: withWindows(func() []stats.Window { return windows(1200, 3) }), want: []string{"path-loss:b1/link0 info"}},
-		{name: "a single lost probe is no finding", setup: withWindows(func() []stats.Window { return windows(1200, 1) }), want: []string{"!path-loss:b1/link0"}},
-		{name: "one run of losses is an outage, not loss", setup: withWindows(func() []stats.Window {
-			ws := windows(1200, 0)
-			for i := range ws {
-				ws[i].Lost, ws[i].Received = 20, ws[i].Sent-20
-				ws[i].Bursts[7] = 1
-			}
-			return ws
-		}), want: []string{"!path-loss:b1/link0"}},
-		{name: "several long runs are loss", setup: withWindows(func() []stats.Window {
-			ws := windows(1200, 0)
-			for i := range ws {
-				ws[i].Lost, ws[i].Received = 24, ws[i].Sent-24
-				ws[i].Bursts[5] = 4
-			}
-			return ws
-		}), want: []string{"path-loss:b1/link0 warning"}},
-		{name: "several cuts are no loss", setup: withWindows(func() []stats.Window {
-			ws := windows(1200, 0)
-			for i := range ws {
-				ws[i].Lost, ws[i].Received, ws[i].WorstGap = 360, ws[i].Sent-min(ws[i].Sent, 360), 6*time.Second
-				ws[i].Bursts[7] = 3
-			}
-			return ws
-		}), want: []string{"!path-loss:b1/link0"}},
-		{name: "loss beside one outage", setup: withWindows(func() []stats.Window {
-			ws := windows(1200, 0)
-			ws[2].Lost, ws[2].Received = 203, ws[2].Sent-203
-			ws[2].Bursts[7], ws[2].Bursts[0] = 1, 3
-			return ws
-		}), want: []string{"path-loss:b1/link0 info"}, title: "0.3 % of its round trips"},
-		{name: "heavy loss of late", setup: withWindows(func() []stats.Window {
-			ws := windows(1200, 0)
-			ws[1].Lost, ws[1].Received, ws[1].Bursts[0] = 14, ws[1].Sent-14, 14
-			return ws
-		}), want: []string{"path-loss:b1/link0 warning"}, title: "7.0 % of its round trips (over 10"},
-		{name: "loss and the counters that rose", setup: withWindows(one), edit: rising(0),
+		{name: "one percent on the only link", setup: one, want: []string{"path-loss:b1/link0 warning"}, title: "1.1 % of its packets"},
+		{name: "one percent beside a healthy link", links: 2, setup: losing(every(90, 1), 0), want: []string{"path-loss:b1/link0 info", "!path-loss:b1/link1"}},
+		{name: "a little loss", setup: losing(every(400, 1)), want: []string{"path-loss:b1/link0 info"}},
+		{name: "a single lost probe is no finding", setup: losing(every(1200, 1)), want: []string{"!path-loss:b1/link0"}},
+		{name: "one run of losses is an outage, not loss", setup: losing(every(1200, 20)), want: []string{"!path-loss:b1/link0"}},
+		{name: "several long runs are loss", setup: losing(every(50, 6)), want: []string{"path-loss:b1/link0 warning"}},
+		{name: "several cuts are no loss", setup: losing(every(400, 120)), want: []string{"!path-loss:b1/link0"}},
+		{
+			name: "loss beside one outage", setup: losing(func(slot int) bool { return slot%400 == 0 || slot > 500 && slot < 700 }),
+			want: []string{"path-loss:b1/link0 info"}, title: "0.1 % of its packets",
+		},
+		{
+			name: "heavy loss of late", setup: losing(func(slot int) bool { return slot > 1000 && slot%14 == 0 }),
+			want: []string{"path-loss:b1/link0 warning"}, title: "loses 7.",
+		},
+		{name: "loss and the counters that rose", setup: one, edit: rising(0),
 			want: []string{"path-loss:b1/link0 warning"}, title: "; ens2f1np1 (bnxt_en) on a1 dropped 312 packets in the same 10 s: rx_buf_errors; ens1 (igb) on b1 lost its link 1 time in the same 10 s: carrier_down_count"},
-		{name: "loss, and counters of another link", setup: withWindows(one), edit: rising(1), want: []string{"path-loss:b1/link0 warning"}, title: "takes it down; the kernel on a1 dropped 5 packets"},
+		{name: "loss, and counters of another link", setup: one, edit: rising(1), want: []string{"path-loss:b1/link0 warning"}, title: "takes it down; the kernel on a1 dropped 5 packets"},
 		{name: "uneven", setup: withWindows(spread(250 * time.Millisecond)), want: []string{"path-delay:b1/link0 info"}},
 		{name: "very uneven", setup: withWindows(spread(600 * time.Millisecond)), want: []string{"path-delay:b1/link0 warning"}},
 		{name: "as slow as the retransmit timer", setup: withWindows(spread(900 * time.Millisecond)), want: []string{"path-delay:b1/link0 warning"}, title: "retransmit timer (803 ms)"},

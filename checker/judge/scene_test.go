@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
@@ -16,6 +17,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
+	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 const (
@@ -39,6 +41,8 @@ type scene struct {
 	last    checker.Report
 	seen    []event
 	polled  time.Duration
+	record  trace.Trace
+	tracker period.Tracker
 	edit    func(*checker.Input) // last change of every Input
 }
 
@@ -52,6 +56,7 @@ type line struct {
 	err           string
 	noAnswer      bool // no agent ever answered on it
 	windows       []stats.Window
+	loses         func(slot int) bool // nil: the record lacks it
 	full          stats.Full
 	largest       size.Result
 	fullErr       string
@@ -193,6 +198,7 @@ func (s *scene) nextInput() checker.Input {
 	in.Now = s.start.Add(s.now)
 	in.Paths = s.observe()
 	in.Views = s.views()
+	in.Periods = s.periods()
 	every := 2 * time.Second
 	for _, p := range s.last.Paths {
 		if p.Gap > 0 {

@@ -132,7 +132,7 @@ var troubles = []func(*scene){
 	func(s *scene) { s.node("a3").left = true },
 	func(s *scene) { s.node("b2").noCorosync = true },
 	func(s *scene) { s.node("b1").pause = 700 * time.Millisecond },
-	func(s *scene) { s.lines[1].windows = windows(1200, 90) },
+	func(s *scene) { s.lines[1].windows, s.lines[1].loses = windows(1200, 90), every(13, 1) },
 	func(s *scene) { s.lines[2].full = stats.Full{Size: 1472, Sent: 20} },
 	func(s *scene) {
 		s.lines[0].windows = windows(1200, 0)

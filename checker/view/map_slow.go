@@ -48,7 +48,7 @@ func (s *linkStates) slowState(pairs []pair, l int) string {
 
 // Figure returns the figure of a slow fault as a predicate, or "".
 func Figure(i *checker.Incident) string {
-	figure := figureOf(i)
+	figure := i.Figure
 
 	switch spells := figure.Interruptions; {
 	case i.Queue.OnlyJitters() && figure.Loss.Lost > 0:

@@ -265,57 +265,25 @@ func index(backward bool) int {
 	return 0
 }
 
-// describeLoss notes the loss of paths, and its direction. Only the reporting node's own probes show that.
+// describeLoss notes what the worst of some paths does to packets, and in which directions they are lost.
 func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
-	// A few packets can fall on one side by chance, and a few may be booked on the wrong side.
-	const fewest = 8
-
-	var lost uint64
-	var directed [2]uint64
-	var recent, minute, paths, own float64
-
+	var worst *Path
 	s.each(pairs, l, func(p *Path, reversed bool) {
-		switch {
-		case p.Own != nil:
-			c := lossWindow(p.Own, time.Minute)
-			lost += c.Lost
-			minute, own = minute+PacketLoss(c), own+1
-			directed[index(reversed)] += c.LostForward
-			directed[index(!reversed)] += c.LostBackward
-			recent += PacketLoss(lossWindow(p.Own, 10*time.Second))
-			paths++
-		case p.State != checker.PathUnknown:
-			recent += p.Loss
-			paths++
+		if p.Line == nil {
+			return
+		}
+		if worst == nil || p.Loss > worst.Loss {
+			worst = p
+		}
+		if p.Loss > 0 && p.Line.LossOf(p.From.ID, p.To.ID) > 0 {
+			w.Forward, w.Backward = w.Forward || !reversed, w.Backward || reversed
 		}
 	})
 
-	// Other nodes report their last ten seconds. A rare loss shows only in the last minute.
-	switch slow := s.slowState(pairs, l); {
-	case slow != "":
-		w.State = slow
-	case recent > 0:
-		w.State = "loses " + format.Loss(recent/paths)
-	case lost > 0:
-		w.State = "loses " + format.Loss(minute/own)
-	default:
+	if w.State = s.slowState(pairs, l); w.State == "" && worst != nil {
+		w.State = lineState(worst.Line, worst.Loss)
+	}
+	if w.State == "" {
 		w.is(w.Mark, "unsteady")
 	}
-
-	if all := directed[0] + directed[1]; all >= fewest && 2*all >= lost {
-		w.Forward = 10*directed[0] >= all
-		w.Backward = 10*directed[1] >= all
-	}
-}
-
-// lossWindow returns the longest window of a path up to a length that no outage distorts, or else its shortest.
-func lossWindow(p *checker.Path, length time.Duration) (found checker.Window) {
-	for i, w := range p.Windows {
-		calm := w.WorstGap.Duration() < time.Second
-		if i == 0 || calm && w.Length.Duration() <= length {
-			found = w
-		}
-	}
-
-	return found
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
@@ -29,8 +30,8 @@ type Path struct {
 	Silent   time.Duration // time since the last answer
 	Longest  time.Duration // Silent, or the longest gap of the last minute; only for own paths
 	Share    float64       // Silent, or the longest gap of the last minute, as a fraction of the token timeout
-	Loss     float64       // share of the packets
-	LossOver time.Duration // the recent time that Loss covers; 0: it is the figure of the path's fault
+	Line     *period.Line  // nil: it neither loses nor delays packets
+	Loss     float64       // share of the packets, in the present period
 	Jitter   time.Duration // of the last minute; 0: unknown
 	RTT      time.Duration // 0: unknown
 	Reason   string
@@ -65,7 +66,6 @@ func NewMatrix(r *checker.Report) Matrix {
 		m.measured[[2]int{i, k}] = paths
 		return &paths[l]
 	}
-	slow := SlowFaults(r)
 	for i := range r.Mesh {
 		row := &r.Mesh[i]
 		if row.From.ID == r.Node.ID || r.At.Sub(row.At) > mesh.UsableFor {
@@ -73,7 +73,6 @@ func NewMatrix(r *checker.Report) Matrix {
 		}
 		p := at(row.From.ID, row.To.ID, row.Link)
 		p.State, p.Silent, p.Share, p.RTT = row.State, row.Gap.Duration(), share(row.Gap, row.WorstGap), row.RTT.Duration()
-		p.setLoss(slow, reportedLoss(row), reportedProbes, reportedOver)
 		if row.KnetDown {
 			p.State, p.Reason = checker.PathDown, "knet does not use it"
 		}
@@ -93,10 +92,18 @@ func NewMatrix(r *checker.Report) Matrix {
 			if w.Length.Duration() == time.Minute {
 				p.Longest = max(p.Silent, w.WorstGap.Duration())
 				p.Share, p.Jitter = share(own.Gap, w.WorstGap), w.Jitter.Duration()
-				p.setLoss(slow, PacketLoss(w), w.Received+w.Lost, time.Minute)
 			}
 		}
 	}
+
+	slow, lines := SlowFaults(r), r.KnownLines()
+	for k := range slices.Backward(lines) {
+		for _, d := range lines[k].Directions {
+			at(d.From, d.To, lines[k].Link).setLine(&lines[k], slow, r.At)
+			at(d.To, d.From, lines[k].Link).setLine(&lines[k], slow, r.At)
+		}
+	}
+
 	return m
 }
 
@@ -119,6 +126,18 @@ func (m *Matrix) Path(from, to, link int) Path {
 		return paths[link]
 	}
 	return Path{From: m.Nodes[from].NodeRef, To: m.Nodes[to].NodeRef, Link: m.Links[link]}
+}
+
+// Loss returns the share of the packets from one node to another that a link loses. The nodes are ids.
+func (m *Matrix) Loss(from, to uint32, link int) float64 {
+	index := func(id uint32) int { return slices.IndexFunc(m.Nodes, func(n checker.Node) bool { return n.ID == id }) }
+	for _, p := range m.measured[[2]int{index(from), index(to)}] {
+		if p.Link == link && p.Line != nil && p.Line.LossOf(from, to) > 0 {
+			return p.Loss
+		}
+	}
+
+	return 0
 }
 
 // From returns the paths of a node, the worst first.
@@ -159,6 +178,8 @@ func (p *Path) Short() string {
 		return format.Loss(p.Loss) + " lost"
 	case p.State == checker.PathDegraded && p.Silent > 0:
 		return "! " + format.Round(p.Silent)
+	case p.State == checker.PathDegraded && p.Line != nil && p.Line.Condition.Is(period.Delayed):
+		return "! " + format.Round(p.RTT)
 	case p.State == checker.PathDegraded:
 		return "! unsteady"
 	case p.RTT > 0:
@@ -197,11 +218,9 @@ func (p *Path) jitterAndLoss() (text string) {
 		text = ", jitter " + format.Time(p.Jitter)
 	}
 
-	switch {
-	case p.Loss == 0:
-		return text
-	case p.LossOver == 0:
-		return text + ", loses " + format.Loss(p.Loss) + " of its packets"
+	if p.Loss > 0 {
+		text += ", loses " + format.Loss(p.Loss) + " of its packets"
 	}
-	return text + ", lost " + format.Loss(p.Loss) + " of its packets in the last " + format.Round(p.LossOver)
+
+	return text
 }

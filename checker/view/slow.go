@@ -60,20 +60,5 @@ func openAndNoted(r *checker.Report) []*checker.Incident {
 
 // IncludesPath reports whether the words for the fault of an incident include a path.
 func IncludesPath(i *checker.Incident, p incident.Path) bool {
-	where := i.Fault.Where
-	has := func(nodes []checker.NodeRef, id uint32) bool {
-		return slices.ContainsFunc(nodes, func(n checker.NodeRef) bool { return n.ID == id })
-	}
-	joins := func(near, far uint32) bool { return has(where.Nodes, near) && has(where.Across, far) }
-
-	switch {
-	case !i.Place.Concerns(p) || where.Link != incident.AllLinks && where.Link != p.Link:
-		return false
-	case where.Kind == incident.TargetPath, where.Kind == incident.TargetLine, where.Kind == incident.TargetNetwork && len(where.Nodes) > 1:
-		return joins(p.A, p.B) || joins(p.B, p.A)
-	case where.Kind == incident.TargetNetwork:
-		return has(where.Nodes, p.A) || has(where.Nodes, p.B)
-	}
-
-	return true
+	return i.Place.Concerns(p) && i.Fault.Where.Includes(p)
 }

@@ -22,21 +22,20 @@ func (p paths) lines() (out model.Lines) {
 	return out
 }
 
-// assumed returns the paths as a network that is fully known.
-func (p paths) assumed() forecast.Fitted {
-	const forever = 1000 * time.Hour
-	return forecast.Fitted{Lines: p.lines(), Window: forever, Known: 1, Probed: len(p), Steady: true}
-}
+// expect returns how often the token is expected to be lost, or nil if there is no basis for that. Each of the Runs is a round of the model.
+func (j *judge) expect(c *Cluster, network paths) *forecast.Rate {
+	rng, rounds := rand.New(rand.NewPCG(1, 0x666f7265)), int(ringTime(len(c.Nodes), time.Duration(j.Runs)*forecast.Round)/forecast.Round)
 
-// expect returns how often the token is expected to be lost on a network, or nil if too little is known about it. Each run is four minutes
-// of the model.
-func expect(c model.Cluster, network forecast.Fitted, runs int) *forecast.Rate {
-	rounds := int(ringTime(len(c.Nodes), time.Duration(runs)*4*time.Minute) / (4 * time.Minute))
-	f := forecast.Predict(c, network, rand.New(rand.NewPCG(1, 0x666f7265)), func() bool { rounds--; return rounds > 0 })
-	if !f.Enough {
-		return nil
+	switch {
+	case j.Network.impaired():
+		return forecast.Assume(c.Cluster, network.lines(), rng, rounds)
+	case j.record != nil && j.Propose:
+		if f := forecast.Predict(c.Cluster, j.past().sample, rng, func() bool { rounds--; return rounds > 0 }); f.Enough {
+			return &f.TokenLoss
+		}
 	}
-	return &f.TokenLoss
+
+	return nil
 }
 
 // ringTime converts the simulated time for a ring of five nodes to one that costs as much with another number of nodes.

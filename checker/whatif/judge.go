@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
-	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -252,8 +252,25 @@ func (in *Input) checkAssumptions(settings []Setting) error {
 // judge is the working state of Judge.
 type judge struct {
 	Input
-	record *record         // of Trace; nil: none
-	fitted forecast.Fitted // the loss processes behind the record
+	record *record // of Trace; nil: none
+
+	periods *past // It is nil until past is called.
+}
+
+// past is the periods of a record, and the network that repeats all of them.
+type past struct {
+	source model.Source
+	sample *model.Sample
+}
+
+// past reads the periods of Trace when they are first needed.
+func (j *judge) past() *past {
+	if j.periods == nil {
+		source := model.SourceOf(j.Cluster.Cluster, j.Trace)
+		j.periods = &past{source, source.Past(j.Cluster.Paths())}
+	}
+
+	return j.periods
 }
 
 // read prepares the record. Proposals require one that covers all nodes and is long enough.
@@ -290,9 +307,6 @@ func (j *judge) read(r *Report) (err error) {
 	if !j.Propose {
 		return nil
 	}
-	d := forecast.NewDigest()
-	d.Add(j.record.trace, j.record.slots.Until)
-	j.fitted = d.Fit(j.Cluster.Cluster)
 	const known = 0.5
 	short := r.Record.Length < format.Seconds(shortRecord)
 
@@ -393,15 +407,4 @@ func (j *judge) resets(c *Cluster) string {
 		return "nothing fences nodes that lose quorum"
 	}
 	return who + " fences " + strings.Join(c.named(j.Armed), " ")
-}
-
-// expect returns how often the token is expected to be lost, or nil if there is no basis for that.
-func (j *judge) expect(c *Cluster, network paths) *forecast.Rate {
-	switch {
-	case j.Network.impaired():
-		return expect(c.Cluster, network.assumed(), j.Runs)
-	case j.record != nil && j.Propose:
-		return expect(c.Cluster, j.fitted, j.Runs)
-	}
-	return nil
 }

@@ -3,6 +3,7 @@ package whatif
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"strings"
 	"testing"
@@ -56,7 +57,7 @@ func TestLossAgainstCorosync(t *testing.T) {
 			t.Fatal(err)
 		}
 		real := forecast.RateOf(float64(c.Disruptions), time.Duration(c.Seconds*float64(c.Runs)*float64(time.Second)))
-		model := expect(cluster.Cluster, network.assumed(), DefaultRuns)
+		model := forecast.Assume(cluster.Cluster, network.lines(), rand.New(rand.NewPCG(1, 1)), DefaultRuns)
 		if model == nil || model.PerHour < real.Low/2 || model.PerHour > real.High*2 {
 			t.Errorf("%+v: Corosync lost the token %s, the model %s", c, real, model)
 		}

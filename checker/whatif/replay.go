@@ -76,10 +76,14 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 	}
 	runs = min(runs, max(1, int(most/max(length(blocks), 1))))
 
-	out, losses := &Ring{Runs: runs}, []loss{}
+	// A large cluster that loses packets all the time gets fewer runs. Each of them has as many losses as many runs of a small one.
+	const leastRuns, packetsPerRun = 4, 100_000
+
+	out, losses, packets := &Ring{}, []loss{}, uint64(0)
 	disruptions, splits, downs, broken := 0, 0, 0, time.Duration(0)
 	calms := model.CalmsOf(r.trace)
-	for run := range runs {
+	for run := 0; run < runs && (run < leastRuns || packets < uint64(runs)*packetsPerRun); run++ {
+		out.Runs++
 		lost := len(losses)
 		for _, b := range blocks {
 			net, begin := model.NewRecorded(*c, r.trace), r.trace.At(b.From)
@@ -90,7 +94,7 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 				return nil, err
 			}
 			disruptions, splits, downs, broken = disruptions+o.Disruptions, splits+o.Splits, downs+o.LinkDowns, broken+o.Broken
-			out.WorstGap = max(out.WorstGap, format.Seconds(o.Worst))
+			out.WorstGap, packets = max(out.WorstGap, format.Seconds(o.Worst)), packets+net.Packets
 			for _, l := range o.Losses {
 				l.At, l.Since, l.End = l.At+begin, l.Since+begin, l.End+begin
 				losses = append(losses, loss{l, run})
@@ -102,9 +106,9 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 		}
 	}
 	measured := min(represented, r.Length.Duration()) // copies of a record add no evidence
-	passes := float64(runs) * (float64(represented) / float64(measured))
+	passes := float64(out.Runs) * (float64(represented) / float64(measured))
 	rate := func(n int) forecast.Rate { return forecast.RateOf(float64(n)/passes, measured) }
-	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/float64(runs)/float64(max(represented, 1))
+	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/float64(out.Runs)/float64(max(represented, 1))
 	out.Events = r.events(c, losses)
 	for _, m := range r.Record.Logged {
 		if m.Kind == trace.KindTokenLost {

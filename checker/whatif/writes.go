@@ -113,7 +113,7 @@ func (j *judge) writesOn(c *Cluster, ring model.Cluster, link int) writes.Link {
 	case j.Network.impaired() && err == nil:
 		return writes.Assume(ring, link, network.lines())
 	case j.Trace != nil:
-		return writes.Recorded(ring, link, j.Trace)
+		return writes.Recorded(ring, link, j.past().source)
 	}
 
 	return writes.Link{Number: link}

@@ -231,7 +231,7 @@ func (out incidentWriter) incident(i checker.Incident, state string) {
 	fmt.Fprintln(w)
 }
 
-// writeEvidence prints the outages and packets of the newest incident with a key, if it has any.
+// writeEvidence prints the outages, periods and packets of the newest incident with a key, if it has any.
 func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent, key string) error {
 	var s archive.SheetAnswer
 	err := agent.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
@@ -257,6 +257,18 @@ func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent,
 	if len(f.Stops) > 0 {
 		out.Line("")
 		out.Table(stops)
+	}
+
+	periods := [][]string{{"PERIOD (UTC)", "LENGTH", "LOST OUT", "LOST BACK", "ROUND TRIP", "ONE IN TEN"}}
+	for _, p := range f.Periods {
+		periods = append(periods, []string{
+			p.From.UTC().Format(time.DateTime), format.Round(p.Length()), format.Percent(p.Out.Ratio()), format.Percent(p.Back.Ratio()),
+			format.Time(p.RoundTrip.Typical.Duration()), format.Time(p.RoundTrip.High.Duration()),
+		})
+	}
+	if len(f.Periods) > 0 {
+		out.Line("")
+		out.Table(periods)
 	}
 
 	packets := [][]string{{"PACKETS", "SENT", "LOST", "IN OUTAGES"}}

@@ -100,6 +100,7 @@ func (f *Follower) report(r report) {
 // hurryLinks and hurrySRP are the minimum times between two readings triggered by Hurry: knet checks its links every
 // 200 ms, and Totem updates its counters every 1.5 s (exec/main.c, corosync_totem_stats_updater). Reading the links of
 // a large cluster occupies the daemon's main loop for longer, so at most 1/hurryShare of the time is spent on it.
+// A reading that only confirms a stream waits for askEvery.
 const (
 	hurryLinks = 250 * time.Millisecond
 	hurrySRP   = 1500 * time.Millisecond
@@ -120,13 +121,17 @@ func (l *loop) onHurry(now time.Time) {
 	if !l.running() {
 		return
 	}
+
 	links := &l.jobs[jobLinks]
-	apart := max(hurryLinks, hurryShare*links.read.Sub(links.started)) // duration of the last reading if it succeeded
-	if now.Sub(links.started) >= apart && !links.running {
-		l.jobs.want(jobLinks, now)
-		l.jobs.want(jobQuorum, now)
-	}
-	if now.Sub(l.jobs[jobSRP].started) >= hurrySRP && !l.jobs[jobSRP].running {
-		l.jobs.want(jobSRP, now)
+	for _, which := range []job{jobLinks, jobQuorum, jobSRP} {
+		apart := max(hurryLinks, hurryShare*links.read.Sub(links.started)) // duration of the last reading if it succeeded
+		if which == jobSRP {
+			apart = hurrySRP
+		} else if l.streamed(which) {
+			apart = max(apart, askEvery)
+		}
+		if s := &l.jobs[which]; now.Sub(s.started) >= apart && !s.running {
+			l.jobs.want(which, now)
+		}
 	}
 }

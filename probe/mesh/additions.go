@@ -77,7 +77,7 @@ const (
 	tagReceiver = 3
 	tagNotice   = 4
 	tagSilence  = 5
-	tagCounter  = 6
+	tagCounter  = 6 // Agents of 0.7 also send 21, which is not read.
 
 	tagThread     = 16
 	tagMitigation = 41
@@ -144,11 +144,6 @@ func appendAdditions(buf []byte, v PeerStatus, room int) []byte {
 	}
 	if !v.Cabling.urgent(v.Sequence) {
 		add(tagCabling, v.Cabling.encode())
-	}
-	if len(v.Losses) <= maxLosses {
-		for _, l := range v.Losses {
-			add(tagLoss, l.encode())
-		}
 	}
 	return appendUnits(buf, all)
 }
@@ -286,8 +281,6 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 			d.queueRate(v.Queues)
 		case tagRise:
 			v.Rises = append(v.Rises, d.rise())
-		case tagLoss:
-			v.Losses = append(v.Losses, d.loss())
 		case tagIncident:
 			v.Incidents = append(v.Incidents, d.incident())
 		case tagReceiver:
@@ -323,7 +316,7 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 			v.Counters = append(v.Counters, c)
 		}
 		switch {
-		case d.invalid, len(v.Troubles) > maxTroubles, len(v.Queues) > maxQueues, len(v.Losses) > maxLosses, len(v.Rises) > maxRises,
+		case d.invalid, len(v.Troubles) > maxTroubles, len(v.Queues) > maxQueues, len(v.Rises) > maxRises,
 			len(v.Incidents) > maxIncidents, len(v.Receivers) > maxReceivers, len(v.Notices) > maxNotices,
 			len(v.Counters) > counters.Most, len(v.Acknowledged) > maxAcknowledged:
 			return ErrInvalid

@@ -9,7 +9,7 @@
 // their value, at least a microsecond, and the loss ratio to 1/65535.
 //
 // Agents of the last release must read it during an upgrade. So the layout remains that of version 4, and later fields
-// (Troubles, Queues, Rises, Losses, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk, Inventory) are stored in additions, which a decoder may skip: see
+// (Troubles, Queues, Rises, Counters, Incidents, Receivers, Notices, Silence, Cabling, Disk, Inventory) are stored in additions, which a decoder may skip: see
 // appendAdditions. Later versions may only add fields. Decode ignores those that it does not support.
 //
 // # Deliveries
@@ -60,21 +60,21 @@ type PeerStatus struct {
 	Partial        bool           // some Paths did not fit into this PeerStatus; set by Encode
 	DeliveryWindow DeliveryWindow // which slots In and Out of Paths cover
 	Paths          []Path
-	Troubles       []Trouble          // of Paths, at most 32
-	Queues         []Queue            // that explain Troubles, at most 8
-	Rises          []Rise             // of Paths, at most 16
-	Losses         []Loss             // of Paths; none if there are more than 8
-	Counters       []counters.Counter // of the author that rose in the last 10 s, at most counters.Most
-	Incidents      []Incident         // open at the author, at most 8
-	Receivers      []Receiver         // of the author's notifications, at most 16
-	Notices        []Notice           // newest first; each PeerStatus holds a few, the others take turns
-	Silence        Silence
-	Acknowledged   []Ack // at most 2; the others take turns
-	Device         Device
-	Watchdog       Watchdog // of the author's node
-	Cabling        Cabling  // A PeerStatus may leave it out for lack of room.
-	Disk           Disk
-	Inventory      Inventory // It has the room that all else leaves.
+	Troubles       []Trouble // of Paths, at most 32
+	Queues         []Queue   // that explain Troubles, at most 8
+	Rises          []Rise    // of Paths, at most 16
+
+	Counters     []counters.Counter // of the author that rose in the last 10 s, at most counters.Most
+	Incidents    []Incident         // open at the author, at most 8
+	Receivers    []Receiver         // of the author's notifications, at most 16
+	Notices      []Notice           // newest first; each PeerStatus holds a few, the others take turns
+	Silence      Silence
+	Acknowledged []Ack // at most 2; the others take turns
+	Device       Device
+	Watchdog     Watchdog // of the author's node
+	Cabling      Cabling  // A PeerStatus may leave it out for lack of room.
+	Disk         Disk
+	Inventory    Inventory // It has the room that all else leaves.
 
 	// MitigationStep numbers the setting that the author proposes for the corosync.conf with the checksum MitigationFile; 0: none.
 	MitigationStep uint8

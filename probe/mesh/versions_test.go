@@ -20,7 +20,7 @@ func newer() PeerStatus {
 	v.Incidents = []Incident{{Side: []uint32{3, 4}, Link: -1, Cause: 2, Age: 1024 * time.Millisecond, Critical: true, Hurts: true}}
 	v.Troubles = []Trouble{{Node: 3, Link: 1, Cause: 4}}
 	v.Queues = []Queue{{Link: 1, Wait: 512 * time.Millisecond, Own: true, Port: "eno1", Task: "backup of guest 104 on a/b", TaskFor: 1024 * time.Millisecond, Rate: 12_000, Load: "backup"}}
-	v.Losses = []Loss{{Node: 3, Link: 1, For: 1024 * time.Millisecond, Forward: 2, Ages: []time.Duration{time.Second, 50 * time.Millisecond}}}
+
 	v.Counters = []counters.Counter{{Links: 2, Owner: "ens2f1np1 (bnxt_en)", Name: "rx_buf_errors", Value: 312}, {Links: counters.AllLinks, Name: "softnet dropped", Value: 1 << 40}}
 	v.Receivers = []Receiver{{ID: 1 << 31}, {ID: 7, Failing: true}}
 	v.Notices = []Notice{
@@ -40,7 +40,7 @@ func TestAdditionsRoundTrip(t *testing.T) {
 	for i := range got.Notices {
 		got.Notices[i].Ago = v.Notices[i].Ago // rounded
 	}
-	for _, pair := range [][2]any{{got.Receivers, v.Receivers}, {got.Notices, v.Notices}, {got.Silence, v.Silence}, {got.Troubles, v.Troubles}, {got.Queues, v.Queues}, {got.Losses, v.Losses}, {got.Counters, v.Counters}, {got.Incidents, v.Incidents}} {
+	for _, pair := range [][2]any{{got.Receivers, v.Receivers}, {got.Notices, v.Notices}, {got.Silence, v.Silence}, {got.Troubles, v.Troubles}, {got.Queues, v.Queues}, {got.Counters, v.Counters}, {got.Incidents, v.Incidents}} {
 		if !reflect.DeepEqual(pair[0], pair[1]) {
 			t.Errorf("got  %+v\nwant %+v", pair[0], pair[1])
 		}

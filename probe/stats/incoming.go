@@ -113,8 +113,9 @@ func (in *incoming) updateInterval(took time.Duration) {
 	}
 }
 
-// reconcile detects that the peer's clock was set: packets arrive at their usual pace but their timestamps differ from
-// it, or later packets have earlier timestamps (as after a virtual machine was paused and its clock set).
+// reconcile detects that the peer's clock was set back: packets arrive at their usual pace but their timestamps fall behind
+// it, or later packets have earlier timestamps (as after a virtual machine was paused and its clock set). The minimum follows a
+// clock that was set forward by itself. Nothing here may lower it: a peer that sends late on a line with jitter looks the same.
 func (in *incoming) reconcile(t, sent int64, step int32) {
 	if in.lastAt == 0 {
 		return
@@ -123,7 +124,7 @@ func (in *incoming) reconcile(t, sent int64, step int32) {
 	came, left := t-in.lastAt, sent-in.sent
 	paced := time.Duration(came-pace).Abs() < in.interval/4
 	jumped := time.Duration(left-pace).Abs() > clockSlack // Jitter of the network leaves the timestamps in step.
-	if diff := time.Duration(came - left); diff.Abs() > clockSlack && (paced && jumped || left < 0) {
+	if diff := time.Duration(came - left); diff > clockSlack && (paced && jumped || left < 0) {
 		in.offset.now += int64(diff)
 		in.offset.past += int64(diff)
 	}

@@ -2,6 +2,7 @@ package stats
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -30,6 +31,30 @@ func TestIncomingJitter(t *testing.T) {
 
 			if got := r.At.Sub(p.LeftAt(r.Sent, r.At)); (got - r.delay).Abs() > time.Millisecond {
 				t.Errorf("seed %d, jitter of %v: packet %d took %v, got %v", seed, height, r.Seq, r.delay, got)
+				break
+			}
+		}
+	}
+}
+
+// TestLateSender has a busy peer behind a line with jitter. No packet may seem slower than it was.
+func TestLateSender(t *testing.T) {
+	for seed := range uint64(200) {
+		rng := rand.New(rand.NewPCG(seed, 3))
+
+		s := sender{clock: time.Hour, session: 7}
+		s.sends(5)
+		for range 180 {
+			s.send(false, trip/2+time.Duration(rng.IntN(70))*time.Millisecond, time.Duration(rng.IntN(30))*time.Millisecond)
+		}
+		slices.SortStableFunc(s.sent, func(a, b request) int { return a.At.Compare(b.At) })
+
+		p := newHearer()
+		for _, r := range s.sent {
+			p.Heard(r.Heard)
+
+			if got := r.At.Sub(p.LeftAt(r.Sent, r.At)); got > r.delay+time.Millisecond {
+				t.Errorf("seed %d: packet %d took %v, got %v", seed, r.Seq, r.delay, got)
 				break
 			}
 		}

@@ -5,18 +5,20 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // Figures are the sums of a Pair in the time of its fault, or else from its first lost packet to its last. Those of a coarse
 // pair, and of one without losses, cover all of it.
 type Figures struct {
-	From       time.Time `json:"from"`
-	To         time.Time `json:"to"`
-	Stops      []Stop    `json:"outages"` // The oldest is first.
-	Out        Total     `json:"out"`
-	Back       Total     `json:"back"`
-	Undirected int       `json:"lost_undirected,omitempty"`
+	From       time.Time       `json:"from"`
+	To         time.Time       `json:"to"`
+	Stops      []Stop          `json:"outages"` // The oldest is first.
+	Periods    []period.Period `json:"periods"` // These were lossy or delayed. The oldest is first.
+	Out        Total           `json:"out"`
+	Back       Total           `json:"back"`
+	Undirected int             `json:"lost_undirected,omitempty"`
 }
 
 // Stop is an outage of one direction, or of both.
@@ -80,6 +82,11 @@ func (p *Pair) Figures() Figures {
 	}
 	if !p.faultTo.IsZero() {
 		f.From, f.To = p.faultFrom, p.faultTo
+	}
+
+	f.Periods = p.periodsIn(f.From, f.To)
+	if p.faultTo.IsZero() { // A delay may lie outside of the time of the lost packets.
+		f.Periods = p.periodsIn(p.Begin, p.Until)
 	}
 
 	for i, total := range []*Total{&f.Out, &f.Back} {

@@ -38,7 +38,7 @@ func (s Source) Follow(i *checker.Incident, old []Pair) []Pair {
 		s.extend(&pairs[k], until)
 		s.noteFacts(&pairs[k], i.Since, until)
 	}
-	return best(pairs, s.Report.Node.ID)
+	return best(pairs, s.Report.Node.ID, i.Cause.IsLossOrDelay())
 }
 
 // suspects returns the empty pairs that cross the place of an incident and lost most before an instant.
@@ -49,7 +49,7 @@ func (s Source) suspects(i *checker.Incident, until time.Time) []Pair {
 
 	var crossing []Pair
 	for _, p := range s.pairs(i.Since.Add(-lead)) {
-		if i.Place.Concerns(incident.PathOf(p.From.Node.ID, p.To.Node.ID, p.Link)) && between(i, &p) {
+		if i.Joins(incident.PathOf(p.From.Node.ID, p.To.Node.ID, p.Link)) {
 			crossing = append(crossing, p)
 		}
 	}
@@ -66,21 +66,11 @@ func (s Source) suspects(i *checker.Incident, until time.Time) []Pair {
 		s.extend(g, until)
 		s.noteFacts(g, i.Since, until)
 	}
-	glimpses = best(glimpses, s.Report.Node.ID)
+	glimpses = best(glimpses, s.Report.Node.ID, i.Cause.IsLossOrDelay())
 
 	return slices.DeleteFunc(crossing, func(p Pair) bool {
 		return !slices.ContainsFunc(glimpses, func(g Pair) bool { return g.paths() == p.paths() })
 	})
-}
-
-// between reports whether a pair connects the nodes whose paths are bad, as far as the incident names them.
-func between(i *checker.Incident, p *Pair) bool {
-	if len(i.Ends) == 0 || len(i.Across) == 0 {
-		return true
-	}
-
-	named := func(e End) bool { return slices.Contains(i.Ends, e.Node.ID) || slices.Contains(i.Across, e.Node.ID) }
-	return named(p.From) && named(p.To)
 }
 
 // Period returns the pairs that c selects, from an instant until now. The record must reach back that far.
@@ -90,7 +80,7 @@ func (s Source) Period(c Choice, since time.Time) []Pair {
 		s.extend(&pairs[k], s.Report.At)
 		s.noteFacts(&pairs[k], pairs[k].Figures().From, s.Report.At)
 	}
-	return best(pairs, s.Report.Node.ID)
+	return best(pairs, s.Report.Node.ID, false)
 }
 
 // Points returns the history of a series, as history.History.Points does.
@@ -135,7 +125,7 @@ func (s Source) LongPeriod(c Choice, since time.Time, points Points, others []Pa
 		p.adoptOutages(others)
 		s.noteFacts(p, p.Figures().From, now)
 	}
-	return best(pairs, s.Report.Node.ID), nil
+	return best(pairs, s.Report.Node.ID, false), nil
 }
 
 // makeCoarse prepares a pair for the points of the history.
@@ -165,7 +155,7 @@ func (p *Pair) fill(points []history.Point) {
 	}
 }
 
-// adoptOutages lists the outages that other pairs with the same addresses have in the period, each once.
+// adoptOutages lists the outages and periods that other pairs with the same addresses have in the period, each once.
 func (p *Pair) adoptOutages(others []Pair) {
 	for k := range others {
 		other := &others[k]
@@ -173,6 +163,7 @@ func (p *Pair) adoptOutages(others []Pair) {
 			continue
 		}
 
+		p.adoptPeriods(other)
 		for i, w := range p.ways() {
 			for _, o := range other.ways()[i].outages() {
 				overlaps := func(x Outage) bool { return x.From.Before(o.To) && o.From.Before(x.To) }

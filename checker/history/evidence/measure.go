@@ -105,6 +105,8 @@ func (s Source) extend(p *Pair, until time.Time) {
 		until = settled
 	}
 
+	s.followPeriods(p, until)
+
 	first, end := s.slotOf(p.Until), s.slotOf(until)
 	if first >= end {
 		return

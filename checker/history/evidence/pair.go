@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -23,6 +24,9 @@ type Pair struct {
 	Until time.Time       `json:"until"` // Later packets are not counted yet.
 	Out   Way             `json:"out"`   // This is the direction from From to To.
 	Back  Way             `json:"back"`
+
+	// Periods are the times in which it was lossy or delayed, the oldest first. Their Out is that of the pair.
+	Periods []period.Period `json:"periods,omitempty"`
 
 	// Reflector means that the second end only answers. While nothing reaches it, the way back is not tested.
 	Reflector bool `json:"reflector,omitempty"`
@@ -131,10 +135,11 @@ func (w *Way) Sum(first, end int) (sum Bin) {
 	return sum
 }
 
-// Limits of a Pair, which keep it below 40 KB as JSON.
+// Limits of a Pair, which keep it below 60 KB as JSON.
 const (
 	maxBins    = 240
 	maxOutages = 100
+	maxPeriods = 40
 )
 
 // Check returns an error if no agent can have made the pair. Other methods require a pair that passes.

@@ -82,15 +82,23 @@ func (s *Report) Show(c Choice) bool {
 const maxPairs = 6
 
 // best returns the pairs that show a fault best, the best first. Of those that lost much, it prefers the pairs of the node
-// own, because only they have routes.
-func best(pairs []Pair, own uint32) []Pair {
+// own, because only they have routes. Loss and delay show in periods: a dead spare beside them has lost more, but is not that fault.
+func best(pairs []Pair, own uint32, lossOrDelay bool) []Pair {
+	hasPeriods := func(p Pair) bool { return len(p.Periods) > 0 }
+	needsPeriods := lossOrDelay && slices.ContainsFunc(pairs, hasPeriods)
+	showsFault := func(p *Pair) bool { return !needsPeriods || hasPeriods(*p) }
+
 	most := 0
 	for i := range pairs {
-		most = max(most, pairs[i].lost())
+		if showsFault(&pairs[i]) {
+			most = max(most, pairs[i].lost())
+		}
 	}
 
 	merit := func(p *Pair) int {
 		switch {
+		case !showsFault(p):
+			return -1
 		case 2*p.lost() < most:
 			return 0
 		case p.From.Node.ID != own:

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -214,4 +215,15 @@ func FuzzPair(f *testing.F) {
 			_ = s.Headline() + s.Lead() + s.Method() + s.Pairs[0].Summary()
 		}
 	})
+}
+
+func TestDeadSpareIsNotTheLossyLine(t *testing.T) {
+	lossy := Pair{Link: 0, Undirected: []int{100}, Periods: []period.Period{{Condition: period.Lossy}}}
+	dead := Pair{Link: 1, Undirected: []int{1000}}
+
+	for cause, want := range map[incident.Cause]int{incident.Loss: lossy.Link, incident.Cut: dead.Link} {
+		if got := best([]Pair{dead, lossy}, 1, cause.IsLossOrDelay())[0].Link; got != want {
+			t.Errorf("%s: the sheet shows link %d", cause, got)
+		}
+	}
 }

@@ -71,10 +71,14 @@ func (s *Report) Headline() string {
 // lossClause describes the loss between the outages. It is empty if there was none to speak of.
 func (p *Pair) lossClause(f *Figures) string {
 	a, b := p.From.Address, p.To.Address
-	out, back := format.Percent(f.Out.Loss()), format.Percent(f.Back.Loss())
+	lostOut, lostBack, varies := f.Loss()
+	out, back := format.Percent(lostOut), format.Percent(lostBack)
+	if varies {
+		out, back = "up to "+out, "up to "+back
+	}
 
 	switch {
-	case f.Undirected >= leastScattered:
+	case f.Undirected >= leastScattered && !varies:
 		all := format.Percent(float64(f.Out.Lost+f.Back.Lost+f.Undirected) / float64(max(f.Out.Sent, 1)))
 		return fmt.Sprintf("The path between %s and %s lost %s of the probes or their replies", a, b, all)
 	case f.Out.Lossy() && f.Back.Lossy():
@@ -132,20 +136,20 @@ func (s *Report) Lead() string {
 		return "No packets of this period are recorded yet."
 	}
 
-	period := Period(f.From, f.To)
+	when := Period(f.From, f.To)
 	var sentences []string
 	oneWay := f.Out.Lossy() != f.Back.Lossy()
 	switch {
 	case p.Coarse:
-		sentences = append(sentences, fmt.Sprintf("The figures cover the time %s UTC.", period))
+		sentences = append(sentences, fmt.Sprintf("The figures cover the time %s UTC.", when))
 	case f.Out.Lost+f.Back.Lost == 0:
-		sentences = append(sentences, fmt.Sprintf("No small packet was lost %s UTC.", period))
+		sentences = append(sentences, fmt.Sprintf("No small packet was lost %s UTC.", when))
 	case oneWay && len(f.Stops) > 0:
-		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", period))
+		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", when))
 	case oneWay:
-		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, in this direction only.", period))
+		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, in this direction only.", when))
 	default:
-		sentences = append(sentences, fmt.Sprintf("Packets were lost %s UTC.", period))
+		sentences = append(sentences, fmt.Sprintf("Packets were lost %s UTC.", when))
 	}
 
 	if len(f.Stops) > 0 && p.lossClause(&f) != "" {
@@ -159,7 +163,7 @@ func (s *Report) Lead() string {
 	if s.Incident != nil && s.Incident.Period.Lasts {
 		sentences = append(sentences, "The fault has not ended.")
 	}
-	sentences = append(sentences, p.routeSentence(), s.hostSentence(p))
+	sentences = append(sentences, f.tripSentence(), p.routeSentence(), s.hostSentence(p))
 	return strings.Join(strings.Fields(strings.Join(sentences, " ")), " ")
 }
 
@@ -250,7 +254,8 @@ func (s *Report) Method() string {
 // Summary describes a further pair in a few words.
 func (p *Pair) Summary() string {
 	f := p.Figures()
-	loss := fmt.Sprintf("%s lost out, %s back", format.Percent(f.Out.Loss()), format.Percent(f.Back.Loss()))
+	out, back, _ := f.Loss()
+	loss := fmt.Sprintf("%s lost out, %s back", format.Percent(out), format.Percent(back))
 	if len(f.Stops) == 0 {
 		return loss
 	}

@@ -1,7 +1,6 @@
 package month
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -36,15 +35,18 @@ type Line struct {
 	line   line
 	series history.Series
 
+	cost cost
+
 	// harm is the time that its lost and late packets and its outages add up to.
 	harm time.Duration
 }
 
-// peak is what a path did in its worst hour, or in a shorter column of its chart.
+// peak is what a path did in its worst period, or else in its worst hour, or in a shorter column of its chart.
 type peak struct {
-	begin time.Time
-	loss  float64
-	trip  time.Duration // A hundredth of the round trips took longer.
+	begin  time.Time
+	length time.Duration
+	loss   float64
+	trip   time.Duration // A hundredth of the round trips took longer.
 }
 
 const (
@@ -80,7 +82,9 @@ func MakeLines(in Input, begin time.Time) (Lines, error) {
 		}
 		for k := range paths {
 			frame.Points = points[k]
-			all = keepWorst(all, in.lineAs(&paths[k], frame))
+			l := in.lineAs(&paths[k], frame)
+			l.cost.tokens = max(l.cost.tokens, tokensDuringFaults(&l.Chart, ring))
+			all = keepWorst(all, l)
 		}
 	}
 
@@ -151,20 +155,21 @@ func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 	for _, o := range l.Chart.Outages {
 		l.harm += o.Length
 	}
+	l.cost = costOf(in.Incidents, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), c.From)
 	return l
 }
 
 // isLate reports whether at least a hundredth of the packets of a point were late.
 func isLate(p *history.Point) bool { return (p.P99 - p.Least).Duration() >= late }
 
-// withoutSilences returns the points of a path without the probes of its silences. They are no loss, and an agent that was stopped
+// withoutSilences returns the points of a path. Those without periods lack the probes of their silences. They are no loss, and an agent that was stopped
 // for an update is no fault of its line. A point knows only its longest silence, so such a point is read again in short steps.
 func (in Input) withoutSilences(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error) {
 	points, err := in.Points(s, from, to, step)
 
 	for k := 0; err == nil && k < len(points); k++ {
 		p := &points[k]
-		if p.WorstGap.Duration() < leastSilence || p.Lost == 0 {
+		if p.HasPeriods || p.WorstGap.Duration() < leastSilence || p.Lost == 0 {
 			continue
 		}
 
@@ -223,16 +228,20 @@ func (in Input) findPeaks(l *Line) (err error) {
 	}
 
 	var mostLost uint64
+	var worst history.Lossy
 	for k, loss := range parts.Losses() {
 		p := &parts.Points[k]
-		this := peak{p.At.In(in.Report.At.Location()), loss, p.P99.Duration()}
-
-		if p.Lost > mostLost {
+		this := peak{p.At.In(in.Report.At.Location()), min(c.Step, time.Hour), loss, p.P99.Duration()}
+		if worst = worst.Worse(p.Lossy); p.Lost > mostLost && loss > 0 && p.Lossy.Lost == 0 {
 			l.lossiest, mostLost = this, p.Lost
 		}
 		if isLate(p) && this.trip > l.slowest.trip {
 			l.slowest = this
 		}
+	}
+
+	if worst.Ratio() > l.lossiest.loss || worst.Lost > mostLost {
+		l.lossiest = peak{begin: worst.From.In(in.Report.At.Location()), length: worst.Over.Duration(), loss: worst.Ratio()}
 	}
 
 	return nil
@@ -258,10 +267,10 @@ func keepWorst(all Lines, l Line) Lines {
 	switch k := slices.IndexFunc(all, func(o Line) bool { return o.line == l.line }); {
 	case k < 0:
 		all = append(all, l)
-	case l.harm > all[k].harm:
+	case worseFirst(l, all[k]) < 0:
 		all[k] = l
 	}
-	slices.SortStableFunc(all, func(a, b Line) int { return cmp.Compare(b.harm, a.harm) })
+	slices.SortStableFunc(all, worseFirst)
 
 	return all[:min(len(all), maxLines)]
 }

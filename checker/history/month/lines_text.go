@@ -17,9 +17,9 @@ func (all Lines) Answer() string {
 		return "No line has been measured yet."
 	}
 
-	switch worst := &all[0]; {
+	switch worst := &all[max(slices.IndexFunc(all, func(l Line) bool { return l.harm > 0 }), 0)]; {
 	case worst.harm == 0:
-		return "No line lost or delayed packets."
+		return "No line was down, lossy or delayed."
 	case len(all) == 1:
 		return fmt.Sprintf("The only line is %s: it %s.", worst.Name, worst.faults())
 	default:
@@ -49,16 +49,15 @@ func (l Line) Summary() string {
 		return "It was not measured."
 	}
 
-	return "It lost no packet, and delayed none."
+	return "It was never down, lossy or delayed."
 }
 
 // faults words the loss, the outages and the delay of a line that has had any of them.
 func (l Line) faults() string {
-	length := min(l.Chart.Step, time.Hour)
 
 	var clauses []string
 	if p := l.lossiest; p.loss > 0 {
-		clauses = append(clauses, fmt.Sprintf("lost %s of its packets at worst, %s", format.Loss(p.loss), periodText(p.begin, length)))
+		clauses = append(clauses, fmt.Sprintf("lost %s of its packets at worst, %s", format.Loss(p.loss), periodText(p.begin, p.length)))
 	}
 
 	if outages := l.Chart.Outages; len(outages) > 0 {
@@ -71,13 +70,17 @@ func (l Line) faults() string {
 	}
 
 	if p := l.slowest; p.trip > 0 {
-		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(p.trip), periodText(p.begin, length)))
+		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(p.trip), periodText(p.begin, p.length)))
 	}
 
 	return strings.Join(clauses, ", and ")
 }
 
-// periodText names a period of a day.
+// periodText names a period. It rounds its end up to a minute.
 func periodText(begin time.Time, length time.Duration) string {
-	return begin.Format("on 2 January between 15:04 and ") + begin.Add(length).Format("15:04")
+	if end := begin.Add(length); length > time.Hour && end.YearDay() != begin.YearDay() {
+		return begin.Format("from 2 January, 15:04, to ") + end.Format("2 January, 15:04")
+	}
+
+	return begin.Format("on 2 January between 15:04 and ") + begin.Add(length+time.Minute-1).Format("15:04")
 }

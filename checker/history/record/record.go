@@ -144,18 +144,6 @@ func (r *Recorder) Trace() (t *trace.Trace, ready int) { return r.record, r.read
 // Snapshot returns a copy of the record that does not change.
 func (r *Recorder) Snapshot() *trace.Trace { return r.record.Snapshot() }
 
-// Cut returns a copy of some paths between two instants.
-func (r *Recorder) Cut(paths []trace.Path, from, to time.Time) *trace.Trace {
-	part := trace.Trace{Start: r.record.Start, Slot: r.record.Slot, Paths: make(map[trace.Path]*trace.Series, len(paths))}
-	for _, p := range paths {
-		if s := r.record.Paths[p]; s != nil {
-			part.Paths[p] = s
-		}
-	}
-
-	return part.Cut(r.SlotOf(from), r.SlotOf(to))
-}
-
 // Attended returns those of the paths whose agents have both run for long enough to be in the record. The record of the others
 // ends with silence, which says nothing about the network.
 func (r *Recorder) Attended(paths []trace.Path, now time.Time) []trace.Path {

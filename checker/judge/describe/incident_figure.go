@@ -1,47 +1,85 @@
 package describe
 
 import (
-	"slices"
+	"cmp"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
-	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// followFigure updates the numbers that are shown for an incident. In its first seconds each probe makes its loss more certain,
-// so they follow the count.
-func followFigure(f *facts.Facts, i *checker.Incident) {
-	present := incident.Figure{At: f.Now, Wait: i.Queue.Wait, Loss: i.Probes}
-	jitters := i.Cause == incident.Delay && i.Queue.OnlyJitters()
+// followFigure updates the numbers that are shown for an incident. Its loss is that of the worst line that its words include.
+func followFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
+	var line period.Line
+	if !i.Cause.IsLocal() {
+		line = lineAt(f, i, where)
+	}
+	countProbes(f, i, line.Loss)
 
-	switch line := f.Line(); {
-	case hasFigure(i):
+	present := incident.Figure{At: f.Now, Wait: i.Queue.Wait, Loss: line.Loss}
+	if !line.Known() && line.Loss.Lost > 0 {
+		present.Loss = period.Count{}
+	}
+	if hasFigure(i) {
 		present.Interruptions = i.Line.Interruptions
-		if !tooNewForAnalysis(f, i) || i.Probes.Lost < onset.FewLost {
-			present.Loss = i.Line.Loss
-		}
-	case jitters && line != nil && slices.ContainsFunc(line.Paths, i.Place.Concerns) && !lossHasEnded(f, i, line.Loss):
-		present.Loss = line.Loss
 	}
 
-	present.Preliminary = !hasFigure(i) && i.Probes.Lost > 0
-
-	switch {
-	case !jitters && present == incident.Figure{At: f.Now}:
-		i.Figure = incident.Figure{}
-	case present.Loss.Lost > 0 && f.Ago(i.Since) < countedFor:
-		i.Figure = present
-	default:
+	if jitters := i.Cause == incident.Delay && i.Queue.OnlyJitters(); jitters || present != (incident.Figure{At: f.Now}) {
 		i.Figure = i.Figure.Next(present, jitters)
+	} else {
+		i.Figure = incident.Figure{}
 	}
 }
 
-// lossHasEnded reports whether this node's paths across an incident have stopped losing packets since the loss analysis. Ten seconds
-// can show that only for a clear loss.
-func lossHasEnded(f *facts.Facts, i *checker.Incident, loss incident.Count) bool {
-	loses := func(p *facts.Path) bool { return i.Place.Concerns(f.Edge(p)) && p.Ten != nil && p.Ten.Lost > 0 }
+// lineAt returns the worst line among the paths that an incident names.
+func lineAt(f *facts.Facts, i *checker.Incident, where incident.Target) period.Line {
+	return period.WorstLine(f.Lines, func(p period.Path) bool {
+		return i.Place.Concerns(incident.Path(p)) && where.Includes(incident.Path(p))
+	})
+}
 
-	return policy.Packets(loss.Ratio()) >= policy.FailingLoss && !slices.ContainsFunc(f.Paths, loses)
+// countProbes notes the loss of an incident until the loss analysis has it. Beside a delay it counts if a short queue explains it.
+func countProbes(f *facts.Facts, i *checker.Incident, loss period.Count) {
+	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
+	switch {
+	case i.Cause != incident.Loss && !delayed || hasFigure(i):
+		i.Probes = period.Count{}
+	case loss.Lost == 0:
+	case !delayed:
+		i.Probes = loss
+	default:
+		if wait := shortWait(f, i); wait != "" {
+			i.Probes, i.Reason = loss, cmp.Or(i.Reason, wait)
+		}
+	}
+}
+
+// shortWait describes the wait on the paths of an incident, or returns "". Chance may have given all its symptoms to the peers.
+func shortWait(f *facts.Facts, i *checker.Incident) string {
+	for _, p := range f.Paths {
+		if wait := facts.QueueWait(p); wait > 0 && i.Place.Concerns(f.Edge(p)) {
+			return rules.FullQueueReason(f, p, wait)
+		}
+	}
+
+	return ""
+}
+
+// lossFault describes a loss that the loss analysis has yet to judge.
+func lossFault(i *checker.Incident, where incident.Target) incident.Fault {
+	present, past := "%s %s", "%s %s"
+	if i.Cause == incident.Delay {
+		present, past = "%s delays packets, and %s", "%s delayed packets, and %s"
+	}
+
+	name, line := checker.PathsText(where), &incident.PersistentFault{Loss: i.Figure.Loss}
+
+	return incident.Fault{
+		Where: where,
+		Text:  format.Textf(present, name, lineHabit{line: line}),
+		Past:  format.Textf(past, name, lineHabit{line: line, past: true}),
+	}
 }

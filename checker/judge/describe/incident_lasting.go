@@ -34,9 +34,9 @@ func describeLasting(before, after []checker.Incident) {
 	}
 }
 
-// wholeFault describes a slow fault by all that it has done, and not by its present state.
+// wholeFault describes a slow fault by the worst that it has done, and not by its present state.
 func wholeFault(i *checker.Incident, where incident.Target) incident.Fault {
-	line := &incident.PersistentFault{Loss: i.Period.Loss}
+	line := &incident.PersistentFault{Loss: cmp.Or(i.Period.WorstLoss, i.Period.Loss)}
 	if i.Line != nil {
 		line.Interruptions, line.Loss = i.Line.Interruptions, cmp.Or(line.Loss, i.Line.Loss)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -27,7 +28,7 @@ func hasFigure(i *checker.Incident) bool {
 		return false
 	}
 
-	lossBesideJitter := i.Cause == incident.Delay && i.Line.Loss.Lost >= onset.EnoughLost
+	lossBesideJitter := i.Cause == incident.Delay && i.Line.Loss.Lost >= period.EnoughLost
 
 	return i.Steady || i.Tolerated || (i.Line.Cause == i.Cause || lossBesideJitter) && i.Queue.Longest == 0 && !besideLine(i)
 }
@@ -66,12 +67,10 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 		return incident.Fault{}, false
 	}
 
-	if i.Figure.Preliminary && !i.Tolerated { // Its words stay with it.
-		return lossFault(i, where), true
-	}
-
 	line := new(*i.Line)
-	line.Loss, line.Interruptions = i.Figure.Loss, i.Figure.Interruptions
+	if line.Interruptions = i.Figure.Interruptions; i.Figure.Loss.Lost > 0 && !line.Uneven() {
+		line.Loss = i.Figure.Loss
+	}
 
 	name, habit := checker.PathsText(where), lineHabit{line: line}
 	fault := incident.Fault{
@@ -95,25 +94,28 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 // LossOutlastsCut reports whether a cut is repaired, and its paths go on with a loss that is costly or leaves no spare.
 // The incident of the cut keeps that line during its calm period.
 func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
-	line := f.Line()
-	if i.Cause != incident.Cut || line == nil || line.Loss.Lost < onset.EnoughLost || !slices.ContainsFunc(line.Paths, i.Place.Concerns) {
+	if i.Cause != incident.Cut {
 		return false
 	}
 
-	matters := line.Hurts() || policy.Packets(line.Loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
+	loss := lineAt(f, i, i.Fault.Where).Loss
+	hurts := f.Line().Hurts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
+	matters := hurts || policy.Packets(loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
 	whole := f.Split == nil && !facts.AwaitsRing(f) && len(facts.NonMembers(f)) == 0
 	repaired := f.Ago(i.Warned) > 0 || facts.CutEnded(f, i)
 
-	return matters && whole && repaired && !lossHasEnded(f, i, line.Loss)
+	return loss.Lost >= period.EnoughLost && matters && whole && repaired
 }
 
 // LossAfterCut words that loss.
 func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
-	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(f.Line().Loss.Ratio()))
+	loss := lineAt(f, i, i.Fault.Where).Loss
+
+	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(loss.Ratio()))
 }
 
 // counted words a Count.
-type counted incident.Count
+type counted period.Count
 
 func (c counted) String() string {
 	return fmt.Sprintf("%d of %d in %s", c.Lost, c.Sent, format.Rough(c.Over.Duration()))
@@ -135,10 +137,12 @@ func (h lineHabit) String() string {
 
 	var parts []string
 	switch loss := h.line.Loss; {
-	case loss.Lost >= onset.EnoughLost:
+	case loss.Lost >= period.EnoughLost:
 		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), format.Loss(loss.Ratio()), counted(loss)))
 	case loss.Lost > 0:
 		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
+	case h.line.Interruptions.Count == 0:
+		return verb("loses", "lost") + " packets"
 	}
 
 	if h.line.Uneven() && len(parts) > 0 {

@@ -6,12 +6,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 )
 
 // TestFigureOfOtherPaths: the loss of a line between the sites is not given as that of a fault inside one site.
 func TestFigureOfOtherPaths(t *testing.T) {
 	line := &incident.PersistentFault{
-		Cause: incident.Loss, Loss: incident.Count{Lost: 382, Sent: 4835},
+		Cause: incident.Loss, Loss: period.Count{Lost: 382, Sent: 4835},
 		Paths: []incident.Path{incident.PathOf(1, 4, 0), incident.PathOf(2, 4, 0)},
 	}
 

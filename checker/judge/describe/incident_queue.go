@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -246,7 +246,7 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 	fault := incident.Fault{Where: where, Past: format.Textf(past, name, packets, format.RoundWait(q.Longest), perTrip)}
 
 	switch wait, loss := format.RoundWait(i.Figure.Wait), i.Figure.Loss; {
-	case q.OnlyJitters() && loss.Lost >= onset.EnoughLost:
+	case q.OnlyJitters() && loss.Lost >= period.EnoughLost:
 		fault.Text = format.Textf("%s jitters, and loses %s of its packets: the others wait up to %s%s", name, format.Loss(loss.Ratio()), wait, perTrip)
 	case q.Full(), q.OnlyJitters(): // Jitter lets some packets pass in time.
 		fault.Text = format.Textf(present, name, packets, wait, perTrip)

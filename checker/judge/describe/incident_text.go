@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -33,7 +33,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)
 	}
 
-	if i.Cause == incident.Loss && i.Period.Loss.Lost >= onset.FewLost {
+	if i.Cause == incident.Loss && i.Period.Loss.Lost >= period.FewLost {
 		a.Fault.Past = wholeFault(i, a.Fault.Where).Past
 	}
 

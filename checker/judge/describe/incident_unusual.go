@@ -3,8 +3,8 @@ package describe
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -26,14 +26,14 @@ func aboutRise(i *checker.Incident) bool {
 }
 
 // riseFault describes paths by their unusual round trips, and by their loss if that is well counted.
-func riseFault(rise *policy.Rise, loss incident.Count, where incident.Target) incident.Fault {
+func riseFault(rise *policy.Rise, loss period.Count, where incident.Target) incident.Fault {
 	name, figures := checker.PathsText(where), checker.RiseText(*rise)
 
 	present, past := "is slow", "was slow"
 	if rise.Jitters {
 		present, past = "jitters", "jittered"
 	}
-	if loss.Lost >= onset.EnoughLost {
+	if loss.Lost >= period.EnoughLost {
 		present += " and loses " + format.Loss(loss.Ratio())
 	}
 

@@ -41,13 +41,12 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 		shareSideResult(f, i)
 		followQueue(f, i)
 
-		countProbes(f, i)
-		followFigure(f, i)
 		noteStall(f, i)
 		where := located(f, i, pathsTarget(f, i))
 		if ofOtherFault := f.Split != nil && !facts.FaultLasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
 			where = i.Fault.Where // The present cut says nothing about where this fault was.
 		}
+		followFigure(f, i, where)
 		describe(i, tell.withResets(i, tell.account(i, where)))
 		instruct(i, withDeadLinks(f, Cautious(f, tell.instruction(i, where)), next.Open))
 		noteOtherSide(f, i, next.Open)
@@ -85,7 +84,7 @@ func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
 		Peers:        facts.PeerIncidents(f),
 		Countdowns:   facts.Countdowns(f),
 		LossAnalysis: f.LossAnalysis,
-		Measured:     f.In.Measured,
+		Periods:      f.In.Periods,
 		Raised:       f.Raised,
 		FailingLoss:  f.In.FailingLoss,
 		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },
@@ -204,7 +203,8 @@ func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) [
 		if p.Node == f.Local.ID && p.Gap+f.Ago(v.At) >= f.Ago(f.Started) { // the peer got no answers before this agent ran
 			continue
 		}
-		s := incident.Symptom{Path: incident.PathOf(v.Node, p.Node, p.Link), Loss: p.LossRatio, Severity: checker.Info, Gap: p.Gap}
+		s := incident.Symptom{Path: incident.PathOf(v.Node, p.Node, p.Link), Severity: checker.Info, Gap: p.Gap}
+		s.Loss = float64(f.LossOf(s.Path).InTenSeconds)
 		switch {
 		case p.State == mesh.Down:
 			s.Cause = incident.Cut
@@ -213,9 +213,7 @@ func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) [
 			}
 		case p.State == mesh.Degraded && p.Gap > 0:
 			s.Cause = incident.Cut
-		case p.State == mesh.Degraded && p.WorstGap >= f.Token && (f.OnLine(s.Path) || len(v.Queues) > 0):
-			// Its loss may include that cut. The peer judges it.
-		case p.State == mesh.Degraded && p.LossRatio > 0: // Without loss, the first answers after an outage have just arrived.
+		case p.State == mesh.Degraded && s.Loss > 0 && p.LossRatio > 0: // A low loss takes a while to be missed.
 			s.Cause, s.Severity = incident.Loss, checker.Warning
 		case p.KnetDown && p.State == mesh.Unknown: // nothing has passed since that agent started
 			s.Cause = incident.Cut
@@ -227,7 +225,7 @@ func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) [
 			out = append(out, blamePort(s, v))
 		}
 		for _, t := range v.Troubles {
-			if trouble := troubleSymptom(t, s.Path, p); t.Node == p.Node && t.Link == p.Link && !f.LineExplains(trouble) {
+			if trouble := troubleSymptom(t, s, p); t.Node == p.Node && t.Link == p.Link && !f.LineExplains(trouble) {
 				out = append(out, trouble)
 			}
 		}
@@ -244,12 +242,12 @@ func blamePort(s incident.Symptom, v *checker.PeerView) incident.Symptom {
 	return s
 }
 
-// troubleSymptom returns the symptom for a peer's finding about one of its paths. Without an agent at the other end, all probes are lost,
-// so they do not measure the loss of the path.
-func troubleSymptom(t mesh.Trouble, path incident.Path, p *mesh.Path) incident.Symptom {
-	s := incident.Symptom{Cause: incident.CauseOf(t.Cause), Severity: checker.Warning, Path: path}
+// troubleSymptom returns the symptom for a peer's finding about one of its paths, given that of the path itself. Without an agent at the
+// other end, the path has no answers, and that is no gap.
+func troubleSymptom(t mesh.Trouble, ofPath incident.Symptom, p *mesh.Path) incident.Symptom {
+	s := incident.Symptom{Cause: incident.CauseOf(t.Cause), Severity: checker.Warning, Path: ofPath.Path}
 	if p.State != mesh.Unknown || s.Cause != incident.Loss {
-		s.Gap, s.Loss = p.Gap, p.LossRatio
+		s.Gap, s.Loss = p.Gap, ofPath.Loss
 	}
 	return s
 }

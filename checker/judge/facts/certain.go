@@ -47,7 +47,7 @@ func (p *Peer) mayReturn() bool {
 		silentAgain := summary.Outage.Since.Sub(path.Since) > backIntervals*path.Interval
 		answered := silentAgain || !path.State.backAt.IsZero()
 
-		return path.Out && answered || path.Loss == LossMatters
+		return path.Out && answered || path.Loss.Matters()
 	})
 }
 

@@ -71,7 +71,7 @@ func (p *Path) followDistance(f *Facts) {
 // mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
 // packets. A wait as long as the retransmit timer of the token is always a queue.
 func (p *Path) mayBeDistance(f *Facts) bool {
-	ofTraffic := p.Queue.AtPort() || p.Queue.Task != "" || p.Loss != lossNone
+	ofTraffic := p.Queue.AtPort() || p.Queue.Task != "" || p.Loss.Shows()
 	tooFar := f.Clustered && p.Queue.Wait.Duration() >= f.Timers.TokenRetransmit
 	if !p.Queue.Full() || ofTraffic || tooFar || p.Minute == nil {
 		return false

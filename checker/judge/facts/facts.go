@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
@@ -50,6 +51,8 @@ type Facts struct {
 	Peers        []*Peer
 	RouteChanges []incident.Change
 	Cuts         cuts
+	Lines        []period.Line // They lose or delay packets now. The worst is first.
+	lineOf       map[period.Path]*period.Line
 	LossAnalysis *incident.LossAnalysis // It is nil until the first one is made.
 	Raised       []incident.RaisedPath  // It has those of the peers, too.
 	flaps        []flap

@@ -80,8 +80,8 @@ func ownReading(f *Facts, p *Path) reading {
 	switch {
 	case p.losesHeavily(f):
 		r.loss = muchLoss
-	case gradeLoss(nil, p.Ten, &f.Timing) == LossMatters:
-		_, r.loss = ScatteredLoss(p.Ten, &f.Timing)
+	case p.Loss.Heavy() && p.Measured():
+		r.loss = p.Loss.InTenSeconds
 	}
 
 	return r
@@ -90,7 +90,7 @@ func ownReading(f *Facts, p *Path) reading {
 func reportedReading(f *Facts, v *checker.PeerView, p *mesh.Path) reading {
 	r := reading{path: incident.PathOf(v.Node, p.Node, p.Link), probed: p.State != mesh.Unknown, gap: p.Gap}
 	if p.State == mesh.Degraded {
-		r.loss = policy.RoundTrips(p.LossRatio)
+		r.loss = f.LossOf(r.path).InTenSeconds
 	}
 
 	switch {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -40,7 +40,7 @@ func (f *Facts) Line() *incident.PersistentFault {
 func (f *Facts) OnLine(p incident.Path) bool {
 	line := f.Line()
 
-	return line.Judged() && (line.Has(p) || line.Counts[p].Lost >= onset.FewLost)
+	return line.Judged() && (line.Has(p) || line.Counts[p].Lost >= period.FewLost)
 }
 
 // LineExplains reports whether a symptom is no worse than the persistent fault, whose forecast already includes its cost.

@@ -1,16 +1,9 @@
 package facts
 
 import (
-	"math"
-	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
-	"github.com/quorumwatch/quorumwatch/probe/mesh"
-	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // A small buffer drops packets long before they wait for fullFrom. This file finds such queues. A longer route that loses
@@ -20,7 +13,7 @@ import (
 type overflowState struct {
 	waitedAt  time.Time     // When a packet last waited.
 	longest   time.Duration // The longest wait so far.
-	usualRuns float64       // The path lost that many runs of probes a minute before the wait.
+	since     time.Time     // When the wait began.
 	droppedAt time.Time     // When the queue last dropped a probe. It is zero until the path loses clearly more than before.
 }
 
@@ -36,7 +29,7 @@ const (
 func (p *Path) followOverflow(f *Facts, wait time.Duration) {
 	m := &p.State.overflow
 	if !f.Within(m.waitedAt, showsFor) {
-		*m = overflowState{usualRuns: m.usualRuns}
+		*m = overflowState{since: m.since}
 	}
 
 	atPort := p.State.port.follow(f.Now, p.Obs.Summary.PortWait)
@@ -45,11 +38,11 @@ func (p *Path) followOverflow(f *Facts, wait time.Duration) {
 	}
 
 	if m.waitedAt.IsZero() && !f.Within(p.State.fullAt, 10*time.Minute) { // The drops of the last queue must not count as usual.
-		m.usualRuns = max(p.earlierRuns(f, p.Minute), p.earlierRuns(f, p.Clean(&f.Instant, 10*time.Minute)))
+		m.since = f.Now
 	}
 	m.waitedAt, m.longest = f.Now, max(m.longest, min(wait, p.Obs.Summary.RTT.Smoothed))
 
-	goesOn := p.overflows(f) && (p.LostLately() || p.lossAtPeer(f) > 0)
+	goesOn := p.overflows(f) && f.Within(p.Course.LastLost, showsFor)
 	standing := atPort || QueueWait(p) > 0
 
 	if goesOn || p.fullBeforeStart(f) || standing && p.losesMoreThanBefore(f) {
@@ -126,82 +119,19 @@ func (p *Path) overflowsAt(f *Facts) (wait time.Duration) {
 // losesMoreThanBefore reports whether the path has lost clearly more since its wait began, and enough to matter. With
 // several links, Corosync tolerates far more.
 func (p *Path) losesMoreThanBefore(f *Facts) bool {
-	const leastRuns, deviations = 4, 3
+	const filledWithin = 3 * time.Second
 
-	if p.Ten == nil {
+	if p.Loss.Lost == 0 || len(f.In.Cluster.Links) > 1 && p.Loss.InTenSeconds < 2*policy.LossInTenSeconds {
 		return false
 	}
 
-	_, ours := ScatteredLoss(p.Ten, &f.Timing)
-	theirs := p.lossAtPeer(f)
-	if share := max(ours, policy.RoundTrips(theirs)); share == 0 || len(f.In.Cluster.Links) > 1 && share < 2*policy.LossInTenSeconds {
-		return false
-	}
-
-	usual := p.State.overflow.usualRuns
-	runs := max(float64(shortRuns(p.Minute)), float64(shortRuns(p.Ten))+theirs*float64(10*time.Second/p.Interval))
-
-	return runs >= leastRuns+2*usual+deviations*math.Sqrt(usual)
-}
-
-// lossAtPeer returns the share of its probes that the agent at the other end has lately lost, or 0 after an outage. A full port
-// can drop the answers to them, and let the probes of this node pass.
-func (p *Path) lossAtPeer(f *Facts) float64 {
-	k := slices.IndexFunc(f.Views, func(v *checker.PeerView) bool { return v.Node == p.Obs.Node && f.Current(v) })
-	if k < 0 {
-		return 0
-	}
-
-	for _, theirs := range f.Views[k].Paths {
-		if theirs.Node == f.Local.ID && theirs.Link == p.Obs.Link && withoutOutage(f, &theirs) {
-			return theirs.LossRatio
+	for earlier := range p.Course.Losses {
+		if earlier.From.Before(p.State.overflow.since.Add(-filledWithin)) {
+			return p.Course.Present.Loss().Ratio() > 2*earlier.Loss().Ratio()
 		}
 	}
-	return 0
-}
 
-// earlierRuns returns how many short runs of lost probes a window has in a minute. It leaves out the last seconds, in which the
-// queue has filled. The window may be nil.
-func (p *Path) earlierRuns(f *Facts, w *stats.Window) float64 {
-	const filledWithin = 2 * time.Second
-
-	if w == nil || w.Covered <= 0 {
-		return 0
-	}
-
-	newest := Stream{Losses: p.State.Lost.Recent}.LostSince(f.Now.Add(-filledWithin))
-
-	return max(0, float64(shortRuns(w))-float64(newest)) / w.Covered.Minutes()
-}
-
-// withoutOutage reports whether a peer's path carries probes, and has lately lost them only in short runs.
-func withoutOutage(f *Facts, p *mesh.Path) bool {
-	carries := p.State == mesh.Up || p.State == mesh.Degraded
-
-	return carries && p.WorstGap < OutageRun*f.Paths[0].Interval
-}
-
-// LostSince returns the number of probes that were found lost from a time on.
-func (s Stream) LostSince(from time.Time) (lost uint64) {
-	for _, l := range s.Losses {
-		if !l.At.Before(from) {
-			lost += l.Packets
-		}
-	}
-	return lost
-}
-
-// A Stream is the probes that one agent sends on one path.
-type Stream struct {
-	Path     incident.Path
-	Sender   uint32
-	Interval time.Duration
-	Until    time.Time // Its losses are known up to then.
-
-	LosingSince time.Time // It is zero if the stream has lost nothing.
-	Losses      []onset.Loss
-
-	Forward, Backward uint64 // So many probes are known to be lost in each direction.
+	return true
 }
 
 // MinQueueWait is the least growth of round trips, which must also double, that shows a full queue on a lossy path.

@@ -55,20 +55,17 @@ type pathReaderState struct {
 	OutSince       time.Time         // When the present outage began.
 	direction      checker.Direction // The direction of the outage, as last seen.
 	directionSince time.Time
-	received       uint64      // In an outage, the number of answers when the path was last certainly out.
-	backAt         time.Time   // In an outage, since when answers arrive again, too few so far to end it.
-	Recovered      time.Time   `json:"-"` // When the last outage ended.
-	uncountedAt    time.Time   // When it was last in a long one, or had no agent at its other end.
-	LosingSince    time.Time   `json:"-"` // When a probe was lost after ten seconds without. It is zero after ten more.
-	ErrSince       time.Time   `json:"-"` // Since when nothing can be sent.
-	stalledSince   time.Time   // Since when silence is attributed to this host's own stalls.
-	silentUntil    time.Time   // When the last silence ended that was not the path's fault. Older windows do not count.
-	Hole           bool        `json:"-"` // Full-size packets are lost, and none has been answered since.
-	fullAt         time.Time   // When its queue was last full.
-	passingAt      time.Time   // When it was so without being a fault.
-	refilledAt     time.Time   // When it last became a fault again after a short pause.
-	cutWhileFullAt time.Time   // When it was last in an outage that began during that fault.
-	Lost           *lostProbes `json:"-"`
+	received       uint64    // In an outage, the number of answers when the path was last certainly out.
+	backAt         time.Time // In an outage, since when answers arrive again, too few so far to end it.
+	Recovered      time.Time `json:"-"` // When the last outage ended.
+	ErrSince       time.Time `json:"-"` // Since when nothing can be sent.
+	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.
+	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
+	Hole           bool      `json:"-"` // Full-size packets are lost, and none has been answered since.
+	fullAt         time.Time // When its queue was last full.
+	passingAt      time.Time // When it was so without being a fault.
+	refilledAt     time.Time // When it last became a fault again after a short pause.
+	cutWhileFullAt time.Time // When it was last in an outage that began during that fault.
 	stutter        stutterState
 	queue          queueState
 	overflow       overflowState

@@ -129,7 +129,7 @@ func (p *Path) mayPass(f *Facts) bool {
 
 	// A port that stalls once reports a long wait, too, but its answers do not keep arriving late.
 	deep := p.State.queue.wait >= f.Token/2 || p.ExtraDelay(f) >= f.Timers.TokenRetransmit
-	harmless := f.Clustered && p.Loss != LossMatters && !p.overflows(f) && !deep
+	harmless := f.Clustered && !p.Loss.Matters() && !p.overflows(f) && !deep
 
 	young := f.Ago(p.State.queue.filled) < p.faultAfter(f)
 

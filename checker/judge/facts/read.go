@@ -114,6 +114,7 @@ func readInput(in *checker.Input, started time.Time) *Facts {
 
 	f.Standalone = f.Clustered && inNoCluster(in)
 	f.OwnName = cmp.Or(in.Proxmox.Origins[proxmox.PartWatchdog].View, f.Local.Name)
+	f.Lines, f.lineOf = readLines(in.Periods)
 	f.Virtual, f.NoVirtual = virtualToken(in.Margin, in.Now)
 
 	return f

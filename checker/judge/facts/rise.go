@@ -24,6 +24,9 @@ func readRises(f *Facts) (all []incident.RaisedPath) {
 		p.followBaseline(f, peer)
 		if b := p.State.Baseline; b != nil && b.Rise.Raised && !b.Stale(f.Now) {
 			p.Rise = b.Rise
+			if usual := p.Course.Present.RoundTrip.Usual; usual > 0 { // The baseline has the worst minute of a usual day.
+				p.Rise.Usual.Mean = min(p.Rise.Usual.Mean, usual)
+			}
 			all = append(all, incident.RaisedPath{Path: f.Edge(p), Rise: p.Rise})
 		}
 	}

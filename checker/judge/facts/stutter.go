@@ -93,7 +93,7 @@ func (p *Path) losesHeavily(f *Facts) bool {
 	m := &p.State.stutter
 	goesOn := m.open.length > 0 || f.Within(m.ended[0].since, endedAfter)
 
-	return p.Loss == LossMatters && p.stutters(f.Now) && goesOn
+	return p.Loss.Matters() && p.stutters(f.Now) && goesOn
 }
 
 // barelyReached reports whether a peer answers only on paths that lose heavily.

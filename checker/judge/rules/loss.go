@@ -51,55 +51,47 @@ func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fi
 	return found
 }
 
-// lossFinding describes the loss that probes measure on a path. It is a warning if the last ten seconds had heavy loss, or
-// if no other link to the peer works and the loss is enough to disturb knet. Only a warning whose loss goes on gets a
-// Cause, which makes it a symptom of an incident. That Cause is Delay if a full queue drops the packets.
+// A loss is a symptom for lostLately after its last packet. Its period may take longer to end.
+const lostLately = 10 * time.Second
+
+// lossFinding describes the present loss of a path. It is a warning if that is heavy, or if no other link to the peer works
+// and the loss is enough to disturb knet. Only a warning whose loss goes on gets a Cause, which makes it a symptom of an
+// incident. That Cause is Delay if a full queue drops the packets.
 func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
-	heavy := false
-	if path.Ten != nil {
-		_, share := facts.ScatteredLoss(path.Ten, &f.Timing)
-		heavy = share >= policy.LossInTenSeconds
-	}
-
-	w := path.Minute
-	if heavy || w == nil {
-		w = path.Ten
-	}
-	runs, share := facts.ScatteredLoss(w, &f.Timing)
-
-	// An outage takes the link down without any scattered loss. So it must not make a few other lost packets look serious.
-	hadOutage := path.LongOut || w.WorstGap >= f.Timers.FatalOutage()
-	flaps := !hadOutage && lossFlaps(f, runs, share)
-
 	onlyLink := !peer.HasOther(path)
-	tooMuchAlone := onlyLink && (path.Loss == facts.LossMatters || flaps)
-	serious := heavy || tooMuchAlone
+	serious := path.Loss.Heavy() || onlyLink && (path.Loss.Matters() || lossFlaps(f, path))
+
+	forward, backward := path.Course.Present.Out, path.Course.Present.Back
+	if path.Course.A != f.Local.ID {
+		forward, backward = backward, forward
+	}
 
 	found := checker.Finding{
 		Code:     checker.CodePathLoss,
 		Severity: finding.Grade(serious),
 		Subject:  subject(peer, path),
-		Title: format.Textf("%s link %d loses %s of its round trips (over %s)",
-			peer.Node.Name, path.Obs.Link, format.Share(share), w.Length),
-		Path: f.Edge(path),
+		Title:    format.Textf("%s link %d loses %s of its packets", peer.Node.Name, path.Obs.Link, format.Share(path.Loss.Ratio())),
+		Path:     f.Edge(path),
 		Evidence: format.Values{
-			"lost":      w.Lost,
-			"of":        w.Received + w.Lost,
-			"forward":   w.LostForward,
-			"backward":  w.LostBackward,
-			"runs":      runs,
-			"worst_gap": w.WorstGap,
+			"lost":     forward.Lost + backward.Lost,
+			"of":       forward.Sent + backward.Sent,
+			"forward":  forward.Lost,
+			"backward": backward.Lost,
+			"over":     path.Course.Present.Loss().Over.Duration(),
 		},
 	}
 
 	if serious && onlyLink && f.Clustered && !f.OnLine(found.Path) { // A persistent fault has a forecast instead.
 		addOnlyLink(&found, peer)
 	}
-	if serious && path.LostLately() {
+	if serious && f.Within(path.Course.LastLost, lostLately) {
 		found.Cause = incident.Loss
-		found.Loss = float64(share)
-		found.Gap = path.Ten.WorstGap
+		found.Loss = float64(path.Loss.InTenSeconds)
+		if path.Ten != nil {
+			found.Gap = path.Ten.WorstGap
+		}
 	}
+
 	if f.In.Probing.Flooded {
 		addDetail(&found, "the probe port of this node is flooded, which may be the cause")
 	}
@@ -144,8 +136,11 @@ func addOnlyLink(found *checker.Finding, peer *facts.Peer) {
 
 // lossFlaps reports whether this loss is likely to make knet take the link down: the model of knet that runs on the probes
 // has done so in the last ten minutes, and the loss is frequent enough to be the cause.
-func lossFlaps(f *facts.Facts, runs uint64, share policy.RoundTrips) bool {
+func lossFlaps(f *facts.Facts, path *facts.Path) bool {
 	flaps := f.Virtual != nil && f.Virtual.Windows[margin.TenMinutes].LinkDowns >= 1
 
-	return flaps && runs >= 4 && share >= policy.LossWithFlaps
+	// An outage takes the link down without any loss. So it must not make a few lost packets look serious.
+	hadOutage := path.LongOut || path.Minute == nil || path.Minute.WorstGap >= f.Timers.FatalOutage()
+
+	return flaps && !hadOutage && path.Loss.InMinute >= policy.LossWithFlaps
 }

@@ -1,14 +1,13 @@
 // Package forecast estimates how often the measured network will cost the ring its token, its members and its quorum. It is pure.
 //
-// Digest.Fit estimates the loss process from hours of probes, and Predict runs the ring of package checker/risk/model over networks with that process.
-// Soon makes a forecast for paths that have just begun to lose packets, from as little as two seconds of their record.
+// Predict runs the ring of package checker/risk/model over a Sample of the periods, and counts. Soon does so for the first seconds of some trouble,
+// and Assume for a network that is only assumed. Token losses that are too rare to count are the matter of package lines.
 package forecast
 
 import (
 	"cmp"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -23,8 +22,8 @@ type Forecast struct {
 	Enough     bool           `json:"enough"`            // false: there are no figures, because of Reason
 	Reason     string         `json:"reason,omitempty"`  // a sentence
 	Wait       format.Seconds `json:"wait,omitempty"`    // about how much longer to probe for the first figures; 0: more time alone does not help
-	Window     format.Seconds `json:"window"`            // length of the record
-	Steady     bool           `json:"steady"`            // the two halves of the record are alike
+	Window     format.Seconds `json:"window"`            // how long the paths have been as they are
+	Steady     bool           `json:"steady"`            // no line grows
 	Simulated  format.Seconds `json:"simulated"`         // simulated time
 	LinkFlap   Rate           `json:"link_flap"`         // a link goes down; each end counts
 	TokenLoss  Rate           `json:"token_loss"`        // the ring re-forms, with or without all nodes
@@ -43,20 +42,15 @@ func (f Forecast) fail(reason string, wait time.Duration) Forecast {
 	return f
 }
 
-// fill returns a forecast with figures. rate returns the rate of a kind of event.
-func (f Forecast) fill(simulated time.Duration, rate func(event int) Rate) Forecast {
-	f.Enough, f.Simulated = true, format.Seconds(simulated)
-	f.LinkFlap, f.TokenLoss, f.Split, f.QuorumLoss = rate(linkFlap), rate(tokenLoss), rate(split), rate(quorumLoss)
-	f.Text = f.sentence()
-	return f
-}
-
 func (f *Forecast) sentence() string {
 	var parts []string
 	for _, e := range []struct {
 		what string
 		Rate
 	}{{"a link flap", f.LinkFlap}, {"a token loss", f.TokenLoss}, {"a split", f.Split}, {"a loss of quorum", f.QuorumLoss}} {
+		if e.Rare && len(parts) == 0 && f.TokenLoss.Every > 0 { // Too few flaps were simulated.
+			continue
+		}
 		parts = append(parts, e.what+" "+e.Text())
 		if e.Rare {
 			break // the others follow from it, so they are rarer still
@@ -84,63 +78,30 @@ func (f *Forecast) Assumed() string {
 	return text + fmt.Sprintf(": %d are assumed to be like others, %d to lose nothing", f.Guessed, f.Blind)
 }
 
-// A forecast needs ten minutes of probes, or two minutes with many losses, and the outcome of half of the packets.
-const (
-	enoughTime  = 10 * time.Minute
-	enoughSoon  = 2 * time.Minute
-	enoughLost  = 200
-	enoughKnown = 0.5
-)
+// Changing returns the forecast for a network in which a line grows.
+func (f Forecast) Changing() Forecast {
+	if f.Steady = false; f.Enough {
+		f.Text = f.sentence()
+	}
 
-// Forecaster makes one forecast after another. It keeps the results of earlier simulations while the cluster and the network stay alike, so that
-// figures for rare events improve with time. The zero value is ready to use. It is not safe for concurrent use.
-type Forecaster struct {
-	ensemble *ensemble
+	return f
 }
 
-// Predict simulates the ring of c on networks that are consistent with f. After each round of a few simulated minutes it calls more, and stops when that
-// returns false. Equal calls give equal forecasts if more returns the same.
-func (p *Forecaster) Predict(c model.Cluster, f Fitted, rng *rand.Rand, more func() bool) Forecast {
-	out := Forecast{
-		Window: format.Seconds(f.Window), Steady: f.Steady, Network: linesOf(f.Lines),
-		Guessed: len(f.Guessed), Blind: len(f.Blind), Paths: f.Probed + len(f.Guessed) + len(f.Blind),
+// With returns the forecast with a better estimate of the token losses. The ring does not split more often than that.
+func (f Forecast) With(tokens Rate) Forecast {
+	if !f.Enough {
+		return f
 	}
-	if reason, wait := f.insufficient(); reason != "" {
-		return out.fail(reason, wait)
-	}
-	e := newEnsemble(c, f, rng)
-	if p.ensemble != nil {
-		e.inherit(p.ensemble)
-	}
-	for e.round() && more() {
-	}
-	if e.err != nil {
-		return out.fail("cannot simulate this cluster: "+e.err.Error(), 0)
-	}
-	p.ensemble = e
-	return out.fill(e.simulated, func(event int) Rate { return e.rate(event, time.Duration(f.Known*float64(f.Window))) })
-}
 
-// Predict makes a single forecast.
-func Predict(c model.Cluster, f Fitted, rng *rand.Rand, more func() bool) Forecast {
-	return new(Forecaster).Predict(c, f, rng, more)
-}
-
-// insufficient returns why the data does not allow a forecast, and how long it takes until it does; "" if it does.
-func (f Fitted) insufficient() (reason string, wait time.Duration) {
-	switch {
-	case f.Known == 0:
-		return "not enough data: no path was measured", 0
-	case f.Known < enoughKnown:
-		reason = fmt.Sprintf("not enough data: no measurements for %s of the packets", format.Percent(1-f.Known))
-		if n := len(f.Blind); n > 0 {
-			reason += fmt.Sprintf("; %d of %d paths were not measured", n+len(f.Guessed), n+len(f.Guessed)+f.Probed)
+	f.TokenLoss = tokens
+	for _, rate := range []*Rate{&f.Split, &f.QuorumLoss} {
+		if rate.PerHour > tokens.PerHour {
+			*rate = tokens
 		}
-		return reason, 0
-	case f.Window >= enoughTime, f.Window >= enoughSoon && f.Lost >= enoughLost:
-		return "", 0
 	}
-	return fmt.Sprintf("not enough data: %s of probes; a first figure after %s", format.Rough(f.Window), format.Rough(enoughTime)), enoughTime - f.Window
+	f.Text = f.sentence()
+
+	return f
 }
 
 // Line is a part of the network that loses packets.
@@ -160,21 +121,48 @@ type Burst struct {
 	Longest format.Seconds `json:"longest"`    // longest burst seen; 0: unknown
 }
 
-// linesOf returns the lines that lose packets, worst first, at most eight.
-func linesOf(network model.Lines) []Line {
+// linesOf returns the parts of a sample that lose packets, worst first, at most eight. A part is a link between two sites, or
+// between two nodes whose sites do not differ.
+func linesOf(c model.Cluster, s *model.Sample) (lines []Line) {
 	const most = 8
-	var out []Line
-	for _, l := range network {
-		line := Line{Name: l.Name, Paths: len(l.Paths), Loss: l.Process.Loss}
-		for _, b := range l.Process.Bursts {
-			line.Bursts = append(line.Bursts, Burst{format.Seconds(b.Every), format.Seconds(b.Mean), lossIn(b), int(b.Seen + 0.5), format.Seconds(b.Longest)})
+
+	for _, p := range c.Paths() {
+		sampled := s.Path(p)
+		if sampled == nil || sampled.Loss == 0 && len(sampled.Gaps) == 0 {
+			continue
 		}
-		if line.total() > 0 {
-			out = append(out, line)
+
+		from, to := c.Ends(p)
+		a, b := from.Site, to.Site
+		if a == "" || b == "" || a == b {
+			a, b = from.String(), to.String()
 		}
+		name := fmt.Sprintf("%s - %s, link %d", min(a, b), max(a, b), p.Link)
+
+		k := slices.IndexFunc(lines, func(l Line) bool { return l.Name == name })
+		if k < 0 {
+			k, lines = len(lines), append(lines, Line{Name: name})
+		}
+		lines[k].add(sampled, s.Length(sampled))
 	}
-	slices.SortStableFunc(out, func(a, b Line) int { return cmp.Compare(b.total(), a.total()) })
-	return out[:min(len(out), most)]
+
+	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(b.total(), a.total()) })
+
+	return lines[:min(len(lines), most)]
+}
+
+// add adds a path. The line has the mean loss of all, and the bursts of the one that has most.
+func (l *Line) add(p *model.SampledPath, length time.Duration) {
+	l.Paths++
+	l.Loss += (p.Loss - l.Loss) / float64(l.Paths)
+
+	if n := time.Duration(len(p.Gaps)); n > 0 && (l.Bursts == nil || len(p.Gaps) > l.Bursts[0].Seen) {
+		var sum time.Duration
+		for _, gap := range p.Gaps {
+			sum += gap
+		}
+		l.Bursts = []Burst{{format.Seconds((length - sum) / n), format.Seconds(sum / n), 1, len(p.Gaps), format.Seconds(slices.Max(p.Gaps))}}
+	}
 }
 
 // total is the share of packets that the line loses.

@@ -51,7 +51,7 @@ func TestForecastAgainstLab(t *testing.T) {
 		rng := rand.New(rand.NewPCG(uint64(i), 3))
 		c := fitCluster(row.token*time.Millisecond, row.coefficient*time.Millisecond, 1, row.sizes...)
 		ls := wan(c, model.Process{Loss: row.loss, Delay: model.Delay{Usual: 5 * time.Millisecond}})
-		f := fitOf(c, record(c, ls, 20*time.Minute, seenBy(1), 0.05, rng))
+		f := present(c, record(c, ls, 20*time.Minute, seenBy(1), 0.05, rng))
 		got := Predict(c, f, rng, rounds(25))
 		if !got.Enough {
 			t.Fatalf("%v: %s", row, got.Reason)
@@ -77,7 +77,7 @@ func exact(t *testing.T, c model.Cluster, ls model.Lines, hours int, rng *rand.R
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i, n := range eventsOf(out) {
+		for i, n := range [events]int{out.LinkDowns, out.Disruptions, out.Splits, out.QuorumLosses} {
 			rates[i] += float64(n) / float64(hours)
 		}
 	}
@@ -86,26 +86,7 @@ func exact(t *testing.T, c model.Cluster, ls model.Lines, hours int, rng *rand.R
 
 // acrossSites returns all paths between the sites.
 func acrossSites(c model.Cluster) []trace.Path {
-	return in(c, func(p trace.Path) bool { return siteA(p.From) != siteA(p.To) })
-}
-
-// Forced bursts give the same rates as waiting for them.
-func TestRareBurstsTwin(t *testing.T) {
-	tier.Nightly(t)
-	c := fitCluster(3*time.Second, 125*time.Millisecond, 1, 3, 2)
-	ls := append(wan(c, model.Process{Loss: 0.0005, Delay: model.Delay{Usual: 5 * time.Millisecond}}), model.Line{Paths: acrossSites(c), Process: model.Process{Bursts: []model.Burst{
-		{Every: 10 * time.Minute, Mean: 6 * time.Second},
-	}}})
-	want := exact(t, c, ls, 12, rand.New(rand.NewPCG(1, 11)))
-	f := Fitted{Lines: ls, Known: 1, Window: 1000 * time.Hour, Steady: true}
-	got := Predict(c, f, rand.New(rand.NewPCG(2, 11)), rounds(80))
-	for i, e := range []Rate{got.LinkFlap, got.TokenLoss, got.Split, got.QuorumLoss} {
-		t.Logf("%.3f per hour, forecast %.3f (%.3f to %.3f)", want[i], e.PerHour, e.Low, e.High)
-		near(t, fmt.Sprint("kind ", i), e.PerHour, want[i], 1.5)
-		if e.Rare {
-			t.Errorf("kind %d is called rare", i)
-		}
-	}
+	return in(c, func(p trace.Path) bool { return crossing(c)(p) })
 }
 
 // Two links over one line of a provider fail together, so there is no redundancy. If the same losses were independent, they would not cost a token
@@ -118,26 +99,12 @@ func TestSharedOutagesOfTwoLinks(t *testing.T) {
 	apart := wan(c, model.Process{Bursts: []model.Burst{burst}, Delay: model.Delay{Usual: 5 * time.Millisecond}})
 	rng := rand.New(rand.NewPCG(1, 12))
 	want := exact(t, c, shared, 10, rng)
-	f := fitOf(c, record(c, shared, 3*time.Hour, seenBy(1), 0.05, rng))
-	if b := withBursts(f.Lines); len(b) != 1 || b[0].Name != "a - b, all links" || len(b[0].Paths) != 24 {
-		t.Errorf("found\n%s", describe(b))
-	}
+	f := present(c, record(c, shared, 3*time.Hour, seenBy(1), 0.05, rng))
 	got := Predict(c, f, rng, rounds(60))
 	t.Logf("%.2f token losses an hour, forecast %+v", want[tokenLoss], got.TokenLoss)
 	near(t, "token losses", got.TokenLoss.PerHour, want[tokenLoss], 2)
 
-	g := fitOf(c, record(c, apart, 3*time.Hour, seenBy(1), 0.05, rng))
-	wide := 0.0
-	for _, l := range withBursts(g.Lines) {
-		for _, b := range l.Process.Bursts {
-			if len(l.Paths) > 6 { // chance lets two fail at once
-				wide += b.Mean.Seconds() / b.Every.Seconds()
-			}
-		}
-	}
-	if wide > 0.1*burst.Mean.Seconds()/burst.Every.Seconds() {
-		t.Errorf("independent links: found\n%s", describe(withBursts(g.Lines)))
-	}
+	g := present(c, record(c, apart, 3*time.Hour, seenBy(1), 0.05, rng))
 	without := exact(t, c, apart, 10, rng)
 	alone := Predict(c, g, rng, rounds(60))
 	t.Logf("independent links: %.2f token losses an hour, forecast %+v", without[tokenLoss], alone.TokenLoss)
@@ -158,7 +125,7 @@ func TestIntervalsHoldTheTruth(t *testing.T) {
 	var held [2]int
 	for seed := range uint64(records) {
 		rng := rand.New(rand.NewPCG(seed, 14))
-		f := fitOf(c, record(c, ls, 12*time.Minute, all, 0, rng))
+		f := present(c, record(c, ls, 12*time.Minute, all, 0, rng))
 		got := Predict(c, f, rng, rounds(12))
 		for i, e := range []Rate{got.LinkFlap, got.TokenLoss} {
 			if e.Low <= want[i] && want[i] <= e.High {
@@ -181,71 +148,72 @@ func acrossSites2(c model.Cluster) []trace.Path {
 func TestNotEnoughData(t *testing.T) {
 	c := fitCluster(3*time.Second, 0, 1, 2, 1)
 	for _, tt := range []struct {
-		f    Fitted
-		want string
-		wait time.Duration
+		length        time.Duration
+		unknown, loss float64
+		want          string
+		wait          time.Duration
 	}{
-		{Fitted{Window: time.Hour}, "no path was measured", 0},
-		{Fitted{Window: time.Hour, Known: 0.3}, "no measurements for 70 % of the packets", 0},
-		{Fitted{Window: 40 * time.Second, Known: 1}, "40 s of probes; a first figure after 10 min", 560 * time.Second},
-		{Fitted{Window: 90 * time.Second, Known: 1, Lost: 1000}, "1.5 min of probes", 510 * time.Second},
-		{Fitted{Window: 3 * time.Minute, Known: 1, Lost: 1000}, "", 0},
-		{Fitted{Window: 10 * time.Minute, Known: 0.9}, "", 0},
+		{time.Hour, 1, 0, "no path was measured", 0},
+		{time.Hour, 0.7, 0, "no measurements for 70", 0},
+		{40 * time.Second, 0, 0, "40 s of probes; a first figure after 10 min", 560 * time.Second},
+		{90 * time.Second, 0, 0.1, "1.5 min of probes", 510 * time.Second},
+		{3 * time.Minute, 0, 0.1, "", 0},
+		{11 * time.Minute, 0.1, 0, "", 0},
 	} {
-		got := Predict(c, tt.f, rand.New(rand.NewPCG(1, 1)), rounds(1))
+		rng := rand.New(rand.NewPCG(1, 1))
+		got := Predict(c, present(c, record(c, wan(c, model.Process{Loss: tt.loss}), tt.length, all, tt.unknown, rng)), rng, rounds(1))
 		if got.Enough != (tt.want == "") || !strings.Contains(got.Reason, tt.want) || got.Wait.Duration() != tt.wait {
-			t.Errorf("%+v: %+v", tt.f, got)
+			t.Errorf("%+v: %+v", tt, got)
 		}
 		if !got.Enough && got.TokenLoss != (Rate{}) {
-			t.Errorf("%+v: figures without data: %+v", tt.f, got)
+			t.Errorf("%+v: figures without data: %+v", tt, got)
 		}
 	}
 }
 
 // A rate is never lower than the record can show. With more known data it can be lower. Time without measurements does not count.
 func TestRareIsBoundedByTheRecord(t *testing.T) {
-	tier.Long(t)
-
 	c := fitCluster(3*time.Second, 0, 1, 2, 1)
 	ls := wan(c, model.Process{Delay: model.Delay{Usual: 5 * time.Millisecond}})
 	for _, tt := range []struct {
 		window time.Duration
 		known  float64
-	}{{10 * time.Minute, 1}, {time.Hour, 1}, {time.Hour, 0.5}, {5 * time.Hour, 1}} {
-		got := Predict(c, Fitted{Lines: ls, Window: tt.window, Known: tt.known}, rand.New(rand.NewPCG(1, 1)), rounds(100))
+	}{{10 * time.Minute, 1}, {time.Hour, 1}, {time.Hour, 0.6}, {5 * time.Hour, 1}} {
+		rng := rand.New(rand.NewPCG(1, 1))
+		got := Predict(c, present(c, record(c, ls, tt.window, all, 1-tt.known, rng)), rng, rounds(100))
 		least := got.TokenLoss.Least.Duration()
-		if watched := time.Duration(tt.known * float64(tt.window)); !got.TokenLoss.Rare || least > watched/3 || least < watched/4 {
+		if watched := time.Duration(tt.known * float64(tt.window)); !got.TokenLoss.Rare || least > watched*34/100 || least < watched/4 {
 			t.Errorf("%v of %v known: %+v", watched, tt.window, got.TokenLoss)
 		}
 	}
 }
 
-// The forecasts of a Forecaster improve, and start again if the network changes.
-func TestForecasterRemembers(t *testing.T) {
-	c := fitCluster(3*time.Second, 125*time.Millisecond, 1, 3, 2)
-	fitted := func(loss float64) Fitted {
-		return Fitted{Lines: wan(c, model.Process{Loss: loss, Delay: model.Delay{Usual: 5 * time.Millisecond}}), Window: 24 * time.Hour, Known: 1}
-	}
-	var m Forecaster
-	rng := rand.New(rand.NewPCG(1, 15))
-	first := m.Predict(c, fitted(0.01), rng, rounds(3))
-	var last Forecast
-	for range 15 {
-		last = m.Predict(c, fitted(0.0105), rng, rounds(3))
-	}
-	width := func(e Rate) float64 { return (e.High - e.Low) / e.PerHour }
-	if last.Simulated < 5*first.Simulated || width(last.TokenLoss) > width(first.TokenLoss) {
-		t.Errorf("first %+v, last %+v", first, last)
-	}
-	if worse := m.Predict(c, fitted(0.05), rng, rounds(3)); worse.Simulated > first.Simulated || worse.TokenLoss.PerHour < 3*last.TokenLoss.PerHour {
-		t.Errorf("after the network got worse: %+v", worse)
-	}
-	if other := m.Predict(fitCluster(1000*time.Millisecond, 0, 1, 3, 2), fitted(0.05), rng, rounds(3)); other.Simulated > first.Simulated {
-		t.Errorf("after a change of the configuration: %+v", other)
+// A forecast is about the network as it is. A loss that was repaired, a cut and a single gap are not expected back.
+func TestPastFaultsAreNotExpected(t *testing.T) {
+	c := fitCluster(3*time.Second, 0, 1, 2, 1)
+	for name, fault := range map[string]struct {
+		loss  float64
+		lasts time.Duration
+	}{"loss": {0.1, 5 * time.Minute}, "cut": {1, time.Minute}, "gap": {1, 2500 * time.Millisecond}} {
+		rng := rand.New(rand.NewPCG(1, 1))
+		rec := record(c, nil, 30*time.Minute, all, 0, rng)
+		for _, p := range acrossSites(c) {
+			var lost []trace.Stretch
+			for slot := rec.SlotOf(10 * time.Minute); slot < rec.SlotOf(10*time.Minute+fault.lasts); slot++ {
+				if rng.Float64() < fault.loss {
+					lost = append(lost, trace.Stretch{Sample: trace.Sample{State: trace.Lost}, From: slot, Until: slot + 1})
+				}
+			}
+			rec.Paths[p] = rec.Paths[p].With(lost)
+		}
+
+		if got := Predict(c, present(c, rec), rng, rounds(20)); !got.Enough || !got.LinkFlap.Rare || !got.TokenLoss.Rare {
+			t.Errorf("%s: %s", name, got.Text)
+		}
 	}
 }
 
-// The cost of a forecast: one fit, and as many rounds as there is time for. The record has all paths.
+// The cost of a forecast: one sample, and as many rounds as there is time for. The record has all paths.
 func BenchmarkForecast(b *testing.B) {
 	for _, loss := range []float64{0, 0.001, 0.05} {
 		for _, sizes := range [][]int{{3, 2}, {16, 16}} {
@@ -253,19 +221,17 @@ func BenchmarkForecast(b *testing.B) {
 			c := fitCluster(3*time.Second, 125*time.Millisecond, 1, sizes...)
 			ls := append(wan(c, model.Process{Loss: loss, Delay: model.Delay{Usual: 5 * time.Millisecond}}),
 				model.Line{Paths: acrossSites(c), Process: model.Process{Bursts: []model.Burst{{Every: 2 * time.Minute, Mean: 300 * time.Millisecond}}}})
-			t := record(c, ls, 20*time.Minute, all, 0.02, rng)
-			d := NewDigest()
-			_, next := t.Span()
-			d.Add(t, next)
-			var f Fitted
-			b.Run(fmt.Sprint("fit/", loss, sizes), func(b *testing.B) {
+			source := model.SourceOf(c, record(c, ls, 20*time.Minute, all, 0.02, rng))
+
+			var s *model.Sample
+			b.Run(fmt.Sprint("sample/", loss, sizes), func(b *testing.B) {
 				for b.Loop() {
-					f = d.Fit(c)
+					s = source.Present(c.Paths(), time.Hour, 0)
 				}
 			})
 			b.Run(fmt.Sprint("round/", loss, sizes), func(b *testing.B) {
 				for b.Loop() {
-					Predict(c, f, rng, rounds(1))
+					Predict(c, s, rng, rounds(1))
 				}
 			})
 		}

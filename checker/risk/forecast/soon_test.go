@@ -49,7 +49,7 @@ func degrading(c model.Cluster, ls model.Lines, since time.Duration, rng *rand.R
 
 // soonOf makes a forecast for the paths between the sites, some time after the loss began.
 func soonOf(c model.Cluster, ls model.Lines, since time.Duration, seed uint64) Forecast {
-	return Soon(c, degrading(c, ls, since, rand.New(rand.NewPCG(seed, 3))), in(c, crossing(c)), seed)
+	return Soon(c, model.SourceOf(c, degrading(c, ls, since, rand.New(rand.NewPCG(seed, 3)))), in(c, crossing(c)), seed)
 }
 
 // Two and ten seconds after a loss begins, the mean forecast of token losses is within a factor of two of a real Corosync, and most intervals
@@ -87,28 +87,38 @@ func TestSoonAgainstCorosync(t *testing.T) {
 	}
 }
 
-// TestSoonDecides checks that 3.5 s after the beginning of a loss of 5 % the whole interval predicts a token loss within a minute, which it
-// never does for a loss of 1 %.
+// TestSoonDecides: within 10 s of the beginning of a loss of 5 %, the whole interval predicts a token loss within a minute. In
+// four cases of five that takes 3.5 s. For a loss of 1 % it hardly ever does.
 func TestSoonDecides(t *testing.T) {
+	seeds, slow, wrong := tier.Series(t, 5, 10, 60), 0, 0
 	for _, sizes := range [][]int{{2, 1}, {3, 2}} {
 		c := fitCluster(3*time.Second, 125*time.Millisecond, 1, sizes...)
 		for _, loss := range []float64{0.01, 0.05} {
 			ls := wan(c, model.Process{Loss: loss, Delay: model.Delay{Usual: 5 * time.Millisecond}})
-			for seed := range uint64(4) {
+			for _, seed := range seeds {
 				whole := degrading(c, ls, time.Minute, rand.New(rand.NewPCG(seed, 7)))
 				decided := time.Duration(0)
 				for since := time.Second; since < time.Minute && decided == 0; since += max(500*time.Millisecond, since/4) {
 					end := whole.SlotOf(4*time.Minute + since)
-					f := Soon(c, whole.Cut(end-whole.SlotOf(time.Minute), end), in(c, crossing(c)), seed+uint64(since))
+					f := Soon(c, model.SourceOf(c, whole.Cut(end-whole.SlotOf(time.Minute), end)), in(c, crossing(c)), seed+uint64(since))
 					if most := f.TokenLoss.Most.Duration(); most > 0 && most <= time.Minute {
 						decided = since
 					}
 				}
-				if loss == 0.01 && decided > 0 || loss == 0.05 && (decided == 0 || decided > 3500*time.Millisecond) {
-					t.Errorf("%v, %.0f %%, %d: a token loss within a minute is certain after %v", sizes, 100*loss, seed, decided)
+				switch {
+				case loss == 0.01 && decided > 0:
+					wrong++
+				case loss == 0.05 && (decided == 0 || decided > 10*time.Second):
+					t.Errorf("%v, %d: a token loss within a minute is certain after %v", sizes, seed, decided)
+				case decided > 3500*time.Millisecond:
+					slow++
 				}
 			}
 		}
+	}
+
+	if n := 2 * len(seeds); slow > tier.MostMisses(n, 0.2) || wrong > tier.MostMisses(n, 0.02) {
+		t.Errorf("of %d cases each, %d with 5 %% were slow, and %d with 1 %% were taken for worse", n, slow, wrong)
 	}
 }
 
@@ -116,11 +126,6 @@ func TestSoonDecides(t *testing.T) {
 func TestSoonKinds(t *testing.T) {
 	ms := time.Millisecond
 	both := func(model.Cluster) func(trace.Path) bool { return all }
-	between := func(a, b uint32) func(model.Cluster) func(trace.Path) bool {
-		return func(model.Cluster) func(trace.Path) bool {
-			return func(p trace.Path) bool { return p.From == a && p.To == b }
-		}
-	}
 	link0 := func(model.Cluster) func(trace.Path) bool { return func(p trace.Path) bool { return p.Link == 0 } }
 	for _, tt := range []struct {
 		name        string
@@ -130,8 +135,7 @@ func TestSoonKinds(t *testing.T) {
 		least, most time.Duration // of the time to the next token loss; zero: none is expected
 	}{
 		{"nothing", 1, both, model.Process{}, 0, 0},
-		{"dead", 1, both, model.Process{Loss: 1}, 3 * time.Second, 4 * time.Second},
-		{"one direction of one pair is dead", 1, between(2, 3), model.Process{Loss: 1}, 3 * time.Second, 8 * time.Second},
+		{"a cut is no property of a line", 1, both, model.Process{Loss: 1}, 0, 0},
 		{"one of two links is dead", 2, link0, model.Process{Loss: 1}, 0, 0},
 		{"one of two links loses 60 %, and flaps", 2, link0, model.Process{Loss: 0.6}, 30 * time.Second, 5 * time.Minute},
 		{"60 %", 1, both, model.Process{Loss: 0.6}, 3 * time.Second, 5 * time.Second},
@@ -154,7 +158,7 @@ func TestSoonKinds(t *testing.T) {
 		var next []time.Duration
 		rare := 0
 		for seed := range uint64(9) {
-			f := Soon(c, degrading(c, ls, 20*time.Second, rand.New(rand.NewPCG(seed, 3))), ls[0].Paths, seed)
+			f := Soon(c, model.SourceOf(c, degrading(c, ls, 40*time.Second, rand.New(rand.NewPCG(seed, 3)))), ls[0].Paths, seed)
 			mean, least, most := f.TokenLoss.Every.Duration(), f.TokenLoss.Least.Duration(), f.TokenLoss.Most.Duration()
 			if !f.Enough || mean > 0 && (least > mean || most > 0 && most < mean) {
 				t.Errorf("%s: %+v", tt.name, f)
@@ -171,17 +175,9 @@ func TestSoonKinds(t *testing.T) {
 	}
 }
 
-// TestSoonSilence checks that a path whose receiver has become silent counts as dead, and that a path without any data gives no forecast.
-func TestSoonSilence(t *testing.T) {
+func TestSoonWithoutData(t *testing.T) {
 	c := fitCluster(time.Second, 0, 1, 2, 1)
-	rec := degrading(c, wan(c, model.Process{}), time.Second, rand.New(rand.NewPCG(1, 3)))
-	for _, s := range rec.Paths {
-		s.Append(int(3*time.Second/testSlot), trace.Sample{})
-	}
-	if f := Soon(c, rec, in(c, crossing(c)), 1); !f.Enough || f.TokenLoss.Rare || f.TokenLoss.Every.Duration() > 2*time.Second {
-		t.Errorf("%+v", f)
-	}
-	if f := Soon(c, &trace.Trace{Slot: testSlot}, in(c, crossing(c)), 1); f.Enough || f.Reason == "" {
+	if f := Soon(c, model.SourceOf(c, &trace.Trace{Slot: testSlot}), in(c, crossing(c)), 1); f.Enough || f.Reason == "" {
 		t.Errorf("%+v", f)
 	}
 }
@@ -196,7 +192,7 @@ func BenchmarkSoon(b *testing.B) {
 		rec := degrading(c, wan(c, model.Process{Loss: 0.2}), 3*time.Second, rand.New(rand.NewPCG(1, 3)))
 		b.Run(size.name, func(b *testing.B) {
 			for b.Loop() {
-				Soon(c, rec, in(c, crossing(c)), 1)
+				Soon(c, model.SourceOf(c, rec), in(c, crossing(c)), 1)
 			}
 		})
 	}

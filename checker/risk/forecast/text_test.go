@@ -1,12 +1,11 @@
 package forecast
 
 import (
-	"reflect"
+	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -48,25 +47,23 @@ func TestText(t *testing.T) {
 }
 
 func TestLinesOf(t *testing.T) {
-	got := linesOf(model.Lines{
-		{Name: "a to b, link 0", Paths: make([]trace.Path, 6)},
-		{Name: "b to a, link 0", Paths: make([]trace.Path, 6), Process: model.Process{Loss: 0.0004}},
-		{
-			Name: "a - b, link 0", Paths: make([]trace.Path, 12),
-			Process: model.Process{Bursts: []model.Burst{{Every: 7 * time.Minute, Mean: 320 * time.Millisecond, Loss: 0.6, Seen: 50.7, Longest: 1250 * time.Millisecond}, {Every: 3 * time.Hour, Mean: 4 * time.Second}}},
-		},
-	})
-	want := []Line{
-		{Name: "a - b, link 0", Paths: 12, Bursts: []Burst{
-			{Every: format.Seconds(7 * time.Minute), Mean: format.Seconds(320 * time.Millisecond), Loss: 0.6, Seen: 51, Longest: format.Seconds(1250 * time.Millisecond)},
-			{Every: format.Seconds(3 * time.Hour), Mean: format.Seconds(4 * time.Second), Loss: 1},
-		}},
-		{Name: "b to a, link 0", Paths: 6, Loss: 0.0004},
+	c := fitCluster(3*time.Second, 0, 2, 2, 1)
+	onLink := func(link int) []trace.Path {
+		return in(c, func(p trace.Path) bool { return crossing(c)(p) && p.Link == link })
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v", got)
+	network := model.Lines{
+		{Paths: onLink(0), Process: model.Process{Bursts: []model.Burst{{Every: time.Minute, Mean: 400 * time.Millisecond}}}},
+		{Paths: onLink(1), Process: model.Process{Loss: 0.02}},
 	}
-	if text := got[0].Text(); text != "a - b, link 0: out for 320 ms every 7 min (60 %) out for 4.00 s every 3 h" {
-		t.Error(text)
+
+	rec := record(c, network, time.Hour, all, 0, rand.New(rand.NewPCG(1, 1)))
+	got := linesOf(c, present(c, rec))
+	if len(got) != 2 || got[0].Text() != "a - b, link 1: loses 2.0 %" || got[0].Paths != 4 || len(got[1].Bursts) != 1 {
+		t.Fatalf("got %+v", got)
 	}
+
+	gaps := rec.Paths[onLink(0)[0]].Where(trace.Lost, []trace.Stretch{{Until: rec.SlotOf(time.Hour)}})
+	_, lost := rec.Paths[onLink(0)[0]].Count(0, rec.SlotOf(time.Hour))
+	near(t, "time between the gaps", got[1].Bursts[0].Every.Duration().Seconds(), 3600/float64(len(gaps)), 1.1)
+	near(t, "length of the gaps", got[1].Bursts[0].Mean.Duration().Seconds(), rec.At(lost).Seconds()/float64(len(gaps)), 1.1)
 }

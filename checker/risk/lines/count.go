@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -12,6 +13,7 @@ import (
 // A counter sorts the packets of a record.
 type counter struct {
 	record         *trace.Trace
+	periods        *period.Account
 	usual          map[trace.Path]time.Duration
 	slowest        map[trace.Path]time.Duration
 	longest        int           // A longer run of lost packets is an outage.
@@ -25,7 +27,7 @@ func (s *Analyzer) counter(in Input) counter {
 	t, token := in.Record, in.Running.Timeouts.Token
 
 	c := counter{
-		record: t, usual: map[trace.Path]time.Duration{}, slowest: map[trace.Path]time.Duration{},
+		record: t, periods: in.Periods, usual: map[trace.Path]time.Duration{}, slowest: map[trace.Path]time.Duration{},
 		longest: t.SlotOf(token), full: token / fullShare, queues: s.queues, inInterruption: s.interruptions.has,
 	}
 	if in.Jitters {

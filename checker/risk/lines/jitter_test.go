@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -50,10 +50,10 @@ func TestRecordedJitter(t *testing.T) {
 }
 
 // near reports whether a count differs from a loss by no more than a tenth, and chance.
-func near(got incident.Count, want float64) bool { return got.Sent > 0 && excess(got, want) <= 0 }
+func near(got period.Count, want float64) bool { return got.Sent > 0 && excess(got, want) <= 0 }
 
 // excess returns by how much the relative error of a count exceeds what near allows.
-func excess(got incident.Count, want float64) float64 {
+func excess(got period.Count, want float64) float64 {
 	const deviations = 4
 
 	if got.Sent == 0 {
@@ -63,7 +63,7 @@ func excess(got incident.Count, want float64) float64 {
 }
 
 // worstFigure analyzes a record as it grows, and returns the count that is furthest from the truth. The model hardly runs.
-func worstFigure(record *trace.Trace, c whatif.Cluster, steps []lossStep) (when time.Duration, worst incident.Count, truth float64) {
+func worstFigure(record *trace.Trace, c whatif.Cluster, steps []lossStep) (when time.Duration, worst period.Count, truth float64) {
 	var analyzer lines.Analyzer
 
 	_, end := record.Span()
@@ -71,7 +71,7 @@ func worstFigure(record *trace.Trace, c whatif.Cluster, steps []lossStep) (when 
 
 	for at := 15 * time.Second; at <= record.At(end); at += 15 * time.Second {
 		line := analyzer.Analyze(lines.Input{
-			Now: record.Start.Add(at), Record: record.Cut(0, record.SlotOf(at)), Running: c.Cluster,
+			Now: record.Start.Add(at), Record: record.Cut(0, record.SlotOf(at)), Periods: period.Of(record.Cut(0, record.SlotOf(at))), Running: c.Cluster,
 			Written: func() (whatif.Cluster, error) { return whatif.Cluster{}, os.ErrNotExist }, Rest: func() bool { return false },
 		}).Line
 
@@ -80,7 +80,7 @@ func worstFigure(record *trace.Trace, c whatif.Cluster, steps []lossStep) (when 
 			continue
 		}
 
-		var got incident.Count
+		var got period.Count
 		if line != nil {
 			got = line.Loss
 		}

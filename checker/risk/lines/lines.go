@@ -1,7 +1,7 @@
 // Package lines is the loss analysis. It finds the persistent faults of a network in the record of its paths: steady loss, and gaps or
 // delays that recur. It says how often they cost the token, and which setting of Corosync ends that. It is pure.
 //
-// The loss is counted since it last changed (loss.go, count.go, change.go, repair.go, shape.go), or over all its peaks if it keeps
+// The loss is counted since its period began (loss.go, count.go, periods.go, shape.go), or over all its peaks if it keeps
 // rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is an interruption, and interruptions are a fault once
 // they recur (interruptions.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
 // more loss, from which the rate is extrapolated (curve.go), or straight into each interruption (trials.go, replay.go, outage.go, cost.go), and into one that
@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
@@ -28,8 +29,9 @@ import (
 
 // Input is what an analysis is made of.
 type Input struct {
-	Now    time.Time
-	Record *trace.Trace
+	Now     time.Time
+	Record  *trace.Trace
+	Periods *period.Account // It is that of the Record.
 
 	// Running is the cluster with the timers of the running daemon.
 	Running model.Cluster
@@ -88,9 +90,6 @@ type Analyzer struct {
 const (
 	// With more than tooMuchLoss the ring is hardly ever whole. That is an event until the loss is down to onset.MaxLoss.
 	tooMuchLoss = 0.09
-
-	// modelError is the relative error of the model: see corosync/totem/DESIGN.md.
-	modelError = 0.2
 )
 
 // Analyze returns what the record shows now.
@@ -253,7 +252,7 @@ func (p parts) sum() *forecast.Rate {
 		return &forecast.Rate{Rare: true, High: high, Least: every(high)}
 	}
 
-	variance, recorded := modelError*modelError, 0.0
+	variance, recorded := forecast.ModelError*forecast.ModelError, 0.0
 	for _, e := range []*estimate{p.loss, p.interruptions} {
 		if e != nil {
 			variance += e.variance * (e.rate / rate) * (e.rate / rate)

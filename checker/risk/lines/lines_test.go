@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
@@ -47,7 +48,7 @@ func analysisOfPaths(c whatif.Cluster, seed uint64, lasts time.Duration, loss fu
 	}
 
 	return new(lines.Analyzer).Analyze(lines.Input{
-		Now: record.Start.Add(lasts), Record: record, Running: c.Cluster,
+		Now: record.Start.Add(lasts), Record: record, Periods: period.Of(record), Running: c.Cluster,
 		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 	})
 }
@@ -150,7 +151,7 @@ func TestRecordedLine(t *testing.T) {
 
 	_, end := record.Span()
 	s := new(lines.Analyzer).Analyze(lines.Input{
-		Now: record.Start.Add(record.At(end)), Record: record, Running: c.Cluster,
+		Now: record.Start.Add(record.At(end)), Record: record, Periods: period.Of(record), Running: c.Cluster,
 		Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 	})
 
@@ -180,7 +181,7 @@ func TestResultsAreKept(t *testing.T) {
 	var analyzer lines.Analyzer
 	for until := end / 3; until < end; until += record.SlotOf(time.Minute) {
 		analyzer.Analyze(lines.Input{
-			Now: record.Start.Add(record.At(until)), Record: record.Cut(first, until), Running: c.Cluster,
+			Now: record.Start.Add(record.At(until)), Record: record.Cut(first, until), Periods: period.Of(record.Cut(first, until)), Running: c.Cluster,
 			Written: written, Rest: func() bool { return true },
 		})
 	}

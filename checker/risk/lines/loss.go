@@ -1,9 +1,12 @@
 package lines
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -13,9 +16,9 @@ import (
 // steadyLoss is the loss of single packets since it last changed.
 type steadyLoss struct {
 	// count is that of the worst paths. It is zero if no path has lost leastLost packets.
-	count incident.Count
+	count period.Count
 	shape shape
-	pairs map[incident.Path]incident.Count
+	pairs map[incident.Path]period.Count
 
 	// uneven is nil unless the loss keeps rising and falling. The other fields then have its mean.
 	uneven *unevenLoss
@@ -83,6 +86,8 @@ func (t tally) lost() float64 {
 
 func (t tally) ratio() float64 { return t.lost() / max(t.sent, 1) }
 
+func sumOf(blocks []tally) tally { return phaseOf(blocks, 0, len(blocks)).tally }
+
 func (t *tally) add(o tally) {
 	t.sent, t.single, t.inGaps = t.sent+o.sent, t.single+o.single, t.inGaps+o.inGaps
 }
@@ -117,10 +122,9 @@ func measureLoss(count counter, c model.Cluster) steadyLoss {
 	if out.uneven = count.unevenLoss(losing, blocks, width); out.uneven != nil {
 		since += width * out.uneven.whole().from
 	} else {
-		for _, all := range blocks {
-			since = max(since, first+width*lastChange(all))
+		for _, path := range losing {
+			since = max(since, count.steadySince(path))
 		}
-		since = count.lastRepair(losing, blocks, since, width)
 	}
 	if since > first {
 		paths = count.since(since, c)
@@ -140,18 +144,18 @@ func measureLoss(count counter, c model.Cluster) steadyLoss {
 	}
 	if len(worst) > 0 {
 		measured := t.At(int(sum.sent) / len(worst))
-		out.count = incident.Count{Lost: uint64(sum.lost()), Sent: uint64(sum.sent), Over: format.Seconds(measured)}
+		out.count = period.Count{Lost: uint64(sum.lost()), Sent: uint64(sum.sent), Over: format.Seconds(measured)}
 	}
 
 	// Packets that were all lost within a few seconds were lost in an event, and that is over.
 	brief := out.uneven == nil && lossyBlocks(blocks, (since-first)/width) < leastLost
 	if brief && out.count.Over.Duration() >= onset.Steady {
-		out.count, out.shape = incident.Count{}, nil
+		out.count, out.shape = period.Count{}, nil
 	}
 	return out
 }
 
-// losingPaths leaves the sound paths out. While those of a line are cut or full, they would show that its loss has ended.
+// losingPaths leaves the sound paths out, and sorts the worst first. While those of a line are cut or full, they would show that its loss has ended.
 func losingPaths(all map[trace.Path]tally) (losing []trace.Path) {
 	most := map[int]float64{}
 	for path, n := range all {
@@ -163,6 +167,8 @@ func losingPaths(all map[trace.Path]tally) (losing []trace.Path) {
 			losing = append(losing, path)
 		}
 	}
+	slices.SortFunc(losing, func(a, b trace.Path) int { return cmp.Or(cmp.Compare(all[b].single, all[a].single), a.Compare(b)) })
+
 	return losing
 }
 

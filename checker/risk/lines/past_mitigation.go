@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -23,9 +24,11 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster) (mitigation *incident.M
 	}
 
 	var s Analyzer
+	var tracker period.Tracker
 	for until := next - (next-first-1)/step*step; until <= next; until += step {
 		in.Record = record.Cut(0, until)
 		in.Now = record.Start.Add(record.At(until))
+		in.Periods = tracker.Step(in.Now, record, until)
 
 		switch found := s.Analyze(in); {
 		case found.Line.Hurts() && found.Mitigation != nil:

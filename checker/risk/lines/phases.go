@@ -1,37 +1,11 @@
 package lines
 
-import (
-	"math"
-	"slices"
-)
+// This file finds the peaks among the periods of a loss.
 
-// This file divides the record into phases, in each of which the loss is about the same.
-
-// A phase is some blocks in a row.
+// A phase is the blocks of a period.
 type phase struct {
 	from, until int
 	tally
-}
-
-const (
-	// The loss of a phase is near one of the levels. Each has half the loss of the one before.
-	levels   = 16
-	topLevel = 0.32
-
-	// A new phase must explain the counts better by phaseEvidence, which is the logarithm of a likelihood ratio.
-	phaseEvidence = 5
-)
-
-// phasesOf returns the most likely phases of some blocks.
-func phasesOf(blocks []tally) (phases []phase) {
-	starts := newestPhaseStarts(blocks)
-
-	for until := len(blocks); until > 0; until = starts[until-1] {
-		phases = append(phases, phaseOf(blocks, starts[until-1], until))
-	}
-
-	slices.Reverse(phases)
-	return phases
 }
 
 func phaseOf(blocks []tally, from, until int) phase {
@@ -40,39 +14,6 @@ func phaseOf(blocks []tally, from, until int) phase {
 		p.add(b)
 	}
 	return p
-}
-
-// newestPhaseStarts returns for each block where the newest phase would start if the record ended there (Viterbi's algorithm).
-func newestPhaseStarts(blocks []tally) []int {
-	// A segmentation is the best explanation so far that ends at one level.
-	type segmentation struct {
-		likelihood float64
-		start      int
-	}
-
-	var segmentations [levels]segmentation
-	var best segmentation
-
-	starts := make([]int, len(blocks))
-	for k, b := range blocks {
-		changed := segmentation{best.likelihood - phaseEvidence, k}
-		level, logarithm := topLevel, math.Log(topLevel)
-
-		for n, c := range segmentations {
-			if changed.likelihood > c.likelihood {
-				c = changed
-			}
-			c.likelihood += b.single*logarithm - b.sent*level
-
-			if n == 0 || c.likelihood > best.likelihood {
-				best = c
-			}
-			segmentations[n] = c
-			level, logarithm = level/2, logarithm-math.Ln2
-		}
-		starts[k] = best.start
-	}
-	return starts
 }
 
 // A peak is a time with far more loss than the times around it.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -205,11 +206,13 @@ func analysesWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []
 	}
 
 	var analyzer lines.Analyzer
+	var tracker period.Tracker
 	var agreed int
 
 	return func(until time.Duration) *incident.LossAnalysis {
 		s := analyzer.Analyze(lines.Input{
-			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Running: c.Cluster, Down: down, Agreed: agreed,
+			Now: record.Start.Add(until), Record: record.Cut(0, record.SlotOf(until)), Periods: tracker.Step(record.Start, record, record.SlotOf(until)),
+			Running: c.Cluster, Down: down, Agreed: agreed,
 			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 		})
 		if s.Line.Hurts() && s.Mitigation != nil {

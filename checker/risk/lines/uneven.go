@@ -29,7 +29,7 @@ const (
 // unevenLoss returns the uneven loss of some paths, or nil. links has their blocks from the beginning of the record.
 func (c counter) unevenLoss(paths []trace.Path, links map[int][]tally, width int) *unevenLoss {
 	u := &unevenLoss{blocks: sumOfLinks(links)}
-	u.phases = phasesOf(u.blocks)
+	u.phases = c.phasesOf(paths[0], u.blocks, width)
 	u.peaks = peaksOf(u.blocks, u.phases)
 	if len(u.peaks) < leastPeaks {
 		return nil
@@ -55,7 +55,7 @@ func (c counter) unevenLoss(paths []trace.Path, links map[int][]tally, width int
 // sumOfLinks adds up the blocks of the links that lose packets.
 func sumOfLinks(links map[int][]tally) (sum []tally) {
 	for _, blocks := range links {
-		if sumOf(blocks).lost < leastLost {
+		if sumOf(blocks).single < leastLost {
 			continue
 		}
 		if sum == nil {
@@ -90,7 +90,7 @@ func atOnePlace(byPath [][]tally, first int) bool {
 	usual := make([]float64, len(byPath))
 	for k, phases := range byPath {
 		sum := sumOf(phases[first:])
-		usual[k] = sum.ratio()
+		usual[k] = sum.single / max(sum.sent, 1)
 	}
 
 	for n := first; n < len(byPath[0]); n++ {

@@ -17,11 +17,9 @@ type Line struct {
 	Name    string
 	Paths   []trace.Path // paths that use the line
 	Process Process      // if several lines of a path have a Delay, the last one counts
-	Packets float64      // sample size behind Process.Loss, without bursts; 0: the loss is assumed, and exact
-	Lost    float64      // number of Packets that were lost
 }
 
-// Process describes what happens to the packets of a line, measured or assumed.
+// Process describes what happens to the packets of a line.
 type Process struct {
 	Loss   float64 // share of packets lost independently of each other
 	Bursts []Burst // times in which many or all packets are lost; kinds are independent of each other
@@ -30,11 +28,9 @@ type Process struct {
 
 // Burst is one kind of loss burst. It is a process with two states (Gilbert and Elliott) in time.
 type Burst struct {
-	Every   time.Duration // mean time from the end of one burst to the beginning of the next; 0: no bursts
-	Mean    time.Duration // mean length
-	Loss    float64       // share of packets lost in a burst; 0: all
-	Seen    float64       // number of bursts that were seen; 0: the other fields are assumed, and exact
-	Longest time.Duration // longest burst seen: longer ones in the model are an extrapolation; 0: unknown
+	Every time.Duration // mean time from the end of one burst to the beginning of the next; 0: no bursts
+	Mean  time.Duration // mean length
+	Loss  float64       // share of packets lost in a burst; 0: all
 }
 
 // Delay is the distribution of one-way delays. Queues change slowly: the delay is drawn once per Step, and interpolated.

@@ -11,12 +11,6 @@ import (
 // Steady is how long loss must last to be a property. Its warning is then due.
 const Steady = policy.WarnAfter
 
-// FewLost is the least number of lost packets that makes a figure.
-const FewLost = 3
-
-// EnoughLost is the number of lost packets from which their share is right within a factor of 1.5.
-const EnoughLost = 25
-
 // MaxLoss is the share of lost packets up to which loss always becomes a property.
 const MaxLoss = 0.08
 

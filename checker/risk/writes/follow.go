@@ -1,12 +1,10 @@
 package writes
 
 import (
-	"math"
 	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
-	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // Answer has the links of a cluster at one time.
@@ -39,14 +37,14 @@ type known struct {
 
 const (
 	// A result holds for holdsFor, unless the trouble of its link changes by more than the share changeBy and by more
-	// than leastChange for each node. Smaller changes are chance.
+	// than leastChange for each node. Smaller changes are chance. Less trouble cannot make a link too bad, nor more make it bearable.
 	holdsFor    = 30 * time.Second
 	changeBy    = 0.2
 	leastChange = 0.01
 )
 
 // Step returns the answer for the end of a record.
-func (f *Follower) Step(now time.Time, c model.Cluster, t *trace.Trace) *Answer {
+func (f *Follower) Step(now time.Time, c model.Cluster, from model.Source) *Answer {
 	sameSettings := c.Timeouts == f.cluster.Timeouts && slices.Equal(c.Links, f.cluster.Links) && c.SmallPackets == f.cluster.SmallPackets
 	if !sameSettings || len(c.Nodes) != len(f.cluster.Nodes) || f.known == nil {
 		f.cluster, f.known = c, map[int]known{}
@@ -54,10 +52,15 @@ func (f *Follower) Step(now time.Time, c model.Cluster, t *trace.Trace) *Answer 
 
 	answer := &Answer{At: now}
 	for _, link := range c.Links {
-		s, last := sampleOf(c, link.Number, t), f.known[link.Number]
+		s, last := sampleOf(c, link.Number, from), f.known[link.Number]
 
-		changed := math.Abs(s.trouble-last.trouble) > max(changeBy*last.trouble, leastChange*float64(len(c.Nodes)))
-		if changed || now.Sub(last.at) >= holdsFor || s.worst < leastTrouble {
+		towardsBorder := s.trouble - last.trouble
+		if len(last.TooBad) > 0 {
+			towardsBorder = -towardsBorder
+		}
+
+		changed := towardsBorder > max(changeBy*last.trouble, leastChange*float64(len(c.Nodes)))
+		if changed || now.Sub(last.at) >= holdsFor || len(s.bad) == 0 {
 			border := Border
 			if len(last.TooBad) > 0 {
 				border = Cleared

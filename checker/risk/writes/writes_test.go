@@ -77,7 +77,7 @@ func then(first line, from time.Duration, second line) line {
 
 // record returns a minute of probes.
 func record(c model.Cluster, between line, seed uint64) *trace.Trace {
-	t := &trace.Trace{Slot: slot, Paths: map[trace.Path]*trace.Series{}}
+	t := &trace.Trace{Start: time.Unix(1e9, 0), Slot: slot, Paths: map[trace.Path]*trace.Series{}}
 	rng := rand.New(rand.NewPCG(seed, 2))
 
 	for _, p := range c.Paths() {
@@ -135,7 +135,7 @@ func TestCalibration(t *testing.T) {
 
 		var pauses []time.Duration
 		for seed := range uint64(4) {
-			answer := writes.Recorded(c, 0, record(c, lossy(row["loss_percent"], ms("jitter_ms")), seed))
+			answer := writes.Recorded(c, 0, model.SourceOf(c, record(c, lossy(row["loss_percent"], ms("jitter_ms")), seed)))
 			pauses = append(pauses, answer.Pause)
 
 			if tooBad := len(answer.TooBad) > 0; mustWarn && len(answer.TooBad) != 4 || mustNot && tooBad {
@@ -188,7 +188,7 @@ func TestShapesOfFaults(t *testing.T) {
 		"sixteen with little loss": {16, lossy(0.5, 0), false},
 	} {
 		c := twoSites(tt.nodes, 3250*time.Millisecond, totem.LinkParams{})
-		if answer := writes.Recorded(c, 0, record(c, tt.line, 1)); len(answer.TooBad) > 0 != tt.tooBad {
+		if answer := writes.Recorded(c, 0, model.SourceOf(c, record(c, tt.line, 1))); len(answer.TooBad) > 0 != tt.tooBad {
 			t.Errorf("%s: %+v", name, answer)
 		}
 	}
@@ -205,7 +205,7 @@ func TestFollower(t *testing.T) {
 		percent float64
 		tooBad  bool
 	}{{usual, 2, false}, {usual, 12, true}, {patient, 12, false}, {usual, 12, true}, {usual, 0, false}} {
-		answer := f.Step(time.Unix(int64(k), 0), step.cluster, record(usual, lossy(step.percent, 0), 1))
+		answer := f.Step(time.Unix(int64(k), 0), step.cluster, model.SourceOf(usual, record(usual, lossy(step.percent, 0), 1)))
 		if len(answer.Links[0].TooBad) > 0 != step.tooBad {
 			t.Errorf("step %d: %+v", k, answer)
 		}

@@ -96,15 +96,29 @@ func (c Smoke) packetsPerProbe() float64 {
 	return 2
 }
 
-// Losses returns the share of the packets that each point has lost.
+// Losses returns the share of the packets that each point has lost: that of its lossy period, or else that of its stray packets.
 func (c Smoke) Losses() []float64 {
-	perProbe := c.packetsPerProbe()
+	const outageFrom = format.Seconds(150 * time.Millisecond)
 
+	// Later points have the whole count of a period.
+	whole := map[int64]history.Lossy{}
+	for k := range c.Points {
+		if l := c.Points[k].Lossy; l.Lost > 0 {
+			whole[l.From.Unix()] = l
+		}
+	}
+
+	perProbe := c.packetsPerProbe()
 	all := make([]float64, len(c.Points))
 	for k := range c.Points {
-		p := &c.Points[k]
-		if all[k] = float64(p.Lost) / (perProbe * float64(max(p.Sent, 1))); p.Lost > 0 && p.Lost >= p.Sent {
+		switch p := &c.Points[k]; {
+		case p.Lossy.Lost > 0:
+			all[k] = whole[p.Lossy.From.Unix()].Ratio()
+		case p.Lost == 0, p.HasPeriods && p.WorstGap >= outageFrom:
+		case p.Lost >= p.Sent:
 			all[k] = 1
+		default:
+			all[k] = float64(p.Lost) / (perProbe * float64(p.Sent))
 		}
 	}
 

@@ -2,11 +2,13 @@ package chart
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -32,51 +34,6 @@ func measured(random *rand.Rand, points int, loss func(point int) (forward, back
 	}
 
 	return c
-}
-
-func TestLossTrend(t *testing.T) {
-	for name, c := range map[string]struct {
-		points      int
-		first, last float64 // The last third has the second loss.
-		want        Trend
-	}{
-		"steady":    {60, 0.01, 0.01, trendSteady},
-		"triples":   {60, 0.01, 0.03, trendGrows},
-		"ends":      {60, 0.01, 0, trendFalls},
-		"too short": {4, 0.05, 0.05, trendUnknown},
-		"too rare":  {12, 0.0005, 0.0005, trendUnknown},
-	} {
-		const runs = 100
-
-		random, right := rand.New(rand.NewPCG(1, 2)), 0
-		for range runs {
-			chart := measured(random, c.points, func(k int) (float64, float64) {
-				if 3*k < 2*c.points {
-					return c.first, c.first
-				}
-				return c.last, c.last
-			})
-			if chart.LossTrend(begin) == c.want {
-				right++
-			}
-		}
-		if right < runs-2 {
-			t.Errorf("%s: %q in %d of %d runs", name, c.want, right, runs)
-		}
-	}
-}
-
-func TestDelayTrend(t *testing.T) {
-	c := measured(rand.New(rand.NewPCG(1, 2)), 9, func(int) (float64, float64) { return 0, 0 })
-
-	c.Points[8].P99 *= 50
-	if got := c.DelayTrend(begin); got != trendSteady {
-		t.Errorf("one slow point: %q", got)
-	}
-	c.Points[7].P99 *= 50
-	if got := c.DelayTrend(begin); got != trendGrows {
-		t.Errorf("two slow points of the last three: %q", got)
-	}
 }
 
 // The chart counts packets as the headline does: those of the directions that lose some.
@@ -110,5 +67,20 @@ func TestHeldAnswers(t *testing.T) {
 		if svg := string(c.SVG()); !strings.Contains(svg, want) {
 			t.Errorf("with %d lost probes the chart lacks %q:\n%s", lost, want, svg)
 		}
+	}
+}
+
+// A point has the whole figure of its period, and the probes of an outage are no loss.
+func TestLossIsThatOfPeriods(t *testing.T) {
+	began := time.Unix(1e9, 0)
+	c := Smoke{Points: []history.Point{
+		{Sent: 300, Lost: 1, HasPeriods: true},
+		{Sent: 300, Lost: 9, HasPeriods: true, Lossy: history.Lossy{From: began, Count: period.Count{Lost: 12, Sent: 100}}},
+		{Sent: 300, Lost: 70, HasPeriods: true, Lossy: history.Lossy{From: began, Count: period.Count{Lost: 90, Sent: 1000}}},
+		{Sent: 300, Lost: 200, HasPeriods: true, WorstGap: format.Seconds(10 * time.Second)},
+	}}
+
+	if got, want := c.Losses(), []float64{1.0 / 600, 0.09, 0.09, 0}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

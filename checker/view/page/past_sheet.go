@@ -158,13 +158,16 @@ type arrow struct {
 
 // Arrows returns the way out and the way back.
 func (v sheetView) Arrows() [2]arrow {
-	describe := func(t evidence.Total) arrow {
-		a := arrow{Text: format.Percent(t.Loss()) + " lost"}
+	out, back, varies := v.Figures.Loss()
+	describe := func(t evidence.Total, loss float64) arrow {
+		a := arrow{Text: format.Percent(loss) + " lost"}
 		switch {
 		case t.Sent == 0:
 			return arrow{Class: "unknown", Text: "not measured"}
 		case t.InOutages > 0 && !v.Figures.Out.Lossy() && !v.Figures.Back.Lossy():
 			return arrow{Class: "critical", Text: "stopped"}
+		case varies:
+			a.More = " at worst"
 		case t.InOutages > 0:
 			a.More = " between the outages"
 		case v.Figures.Undirected > 0:
@@ -176,7 +179,7 @@ func (v sheetView) Arrows() [2]arrow {
 		}
 		return a
 	}
-	return [2]arrow{describe(v.Figures.Out), describe(v.Figures.Back)}
+	return [2]arrow{describe(v.Figures.Out, out), describe(v.Figures.Back, back)}
 }
 
 // stopRow is an outage in the table.
@@ -218,7 +221,7 @@ func (v sheetView) Stops() (rows []stopRow) {
 
 func (v sheetView) longestStops() []int {
 	room := maxStops
-	if !v.Cost {
+	if !v.Cost && len(v.Figures.Periods) == 0 {
 		room *= 2
 	}
 	return largest(v.Figures.Stops, room, func(s evidence.Stop) int { return int(s.Length().Milliseconds()) })

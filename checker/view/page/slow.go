@@ -2,68 +2,57 @@ package page
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// slowFault is the slow fault of the headline at a glance.
+// slowFault is the worst line at a glance.
 type slowFault struct {
 	Sentence string       // says how much, since when, and whether it grows
 	Chart    *chart.Smoke // is nil if none of this node's paths has the fault
 	Where    string       // then names a node that has its chart
 }
 
-// aboutSlowFault reports whether the page is about a slow fault. It then has its chart, and folds the rest. A file shows all.
+// aboutSlowFault reports whether the page is about a slow fault. It then begins with its chart, and folds the rest. A file shows all.
 func aboutSlowFault(r *checker.Report, file bool) bool { return !file && view.SlowSubject(r) != nil }
 
-// slowFaultOf returns the fault of a report that is aboutSlowFault.
-func slowFaultOf(r *checker.Report, past Past) slowFault {
-	i := view.SlowSubject(r)
+// slowFaultOf returns the worst line of a report, or nil.
+func slowFaultOf(r *checker.Report, past Past) *slowFault {
+	line := view.WorstLine(r)
+	if line == nil {
+		return nil
+	}
 
-	since, _ := incident.Span(i)
-	since = since.In(r.At.Location())
-	layout := "15:04"
+	since, layout := line.Since.In(r.At.Location()), "15:04"
 	if r.At.Sub(since) > 12*time.Hour {
 		layout = "2 January, 15:04"
 	}
 
-	var s slowFault
-	s.Sentence = fmt.Sprintf("Since %s (%s)", since.Format(layout), format.Rough(r.At.Sub(since)))
-	if figure := view.Figure(i); figure != "" {
-		s.Sentence += ": " + figure
+	s := &slowFault{Sentence: fmt.Sprintf("Since %s (%s)", since.Format(layout), format.Rough(r.At.Sub(since))), Where: view.Names(line.Nodes)}
+	if line.Figure != "" {
+		s.Sentence += ": " + line.Figure
 	}
-
-	own := slices.IndexFunc(r.Paths, func(p checker.Path) bool { return view.IncludesPath(i, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link)) })
-	if own < 0 {
-		s.Where = view.Names(i.Fault.Where.Nodes)
-		return s
+	if line.Trend != "" {
+		s.Sentence += ", " + line.Trend
 	}
-
-	s.Chart = Overview{Report: r, Past: past}.smoke(i, &r.Paths[own])
-	switch {
-	case i.Queue.Full():
-		s.Sentence += ", " + string(s.Chart.DelayTrend(since))
-	case i.Cause == incident.Loss: // Gaps are too few for a trend.
-		s.Sentence += ", " + string(s.Chart.LossTrend(since))
+	if line.Own != nil {
+		s.Chart = Overview{Report: r, Past: past}.smoke(line)
 	}
 
 	return s
 }
 
-// smoke returns the chart of a path, from a little before the first sign of an incident.
-func (o Overview) smoke(i *checker.Incident, path *checker.Path) *chart.Smoke {
+// smoke returns the chart of a line, from a little before its first sign.
+func (o Overview) smoke(line *view.SlowLine) *chart.Smoke {
 	const before, longest = 45 * time.Second, 7 * 24 * time.Hour
 
-	r := o.Report
-	since, _ := incident.Span(i)
-	lasted := r.At.Sub(since)
+	r, path := o.Report, line.Own
+	lasted := r.At.Sub(line.Since)
 	length := min(lasted+max(lasted/5, before), longest)
 	axis := o.axis(length, stepOf(length))
 
@@ -79,7 +68,7 @@ func (o Overview) smoke(i *checker.Incident, path *checker.Path) *chart.Smoke {
 	}
 
 	c.MarkTokens(o.points(history.Series{}, c.Axis))
-	c.MarkChange(i.Verdict.Tuned)
+	c.MarkChange(line.Tuned)
 
 	return c
 }

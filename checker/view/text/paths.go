@@ -7,10 +7,11 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// paths writes the state of this node's own paths, with the statistics of the last minute. The table nearly fills the width of the
+// paths writes the state of this node's own paths, with their present loss and the gaps and round trips of the last minute. The table nearly fills the width of the
 // report; Table writes a wider one as a list. The web page and 'quorumwatch report' have their table in checker/view/page/parts.html.
 func (p *printer) paths() {
 	if len(p.r.Paths) == 0 {
@@ -18,6 +19,7 @@ func (p *printer) paths() {
 		p.line("PATHS     no path is probed")
 		return
 	}
+	m := view.NewMatrix(p.r)
 	knet := map[checker.KnetState]string{checker.KnetConnected: "up", checker.KnetDisconnected: "DOWN"}
 	t := [][]string{{"PATH", "link", "state", "knet", "gap", "worst 1m", "loss ->", "loss <-", "round trip", "99 %", "jitter"}}
 	for i := range p.r.Paths {
@@ -28,9 +30,7 @@ func (p *printer) paths() {
 		}
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
 			worst = format.Time(w.WorstGap.Duration())
-			if decided := w.Received + w.Lost; decided > 0 {
-				forward, backward = format.Loss(float64(w.LostForward)/float64(decided)), format.Loss(float64(w.LostBackward)/float64(decided))
-			}
+			forward, backward = format.Loss(m.Loss(p.r.Node.ID, path.Peer.ID, path.Link)), format.Loss(m.Loss(path.Peer.ID, p.r.Node.ID, path.Link))
 			if w.RTT.Count > 0 {
 				p50, p99, jitter = format.Time(w.RTT.P50.Duration()), format.Time(w.RTT.P99.Duration()), format.Time(w.Jitter.Duration())
 			}

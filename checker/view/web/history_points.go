@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"time"
@@ -78,6 +79,10 @@ func appendPoints(b []byte, points []history.Point) []byte {
 		count(`,"lost":`, p.Lost)
 		count(`,"lost_forward":`, p.LostForward)
 		count(`,"lost_backward":`, p.LostBackward)
+		if p.Lossy.Lost > 0 {
+			lossy, _ := json.Marshal(p.Lossy) // Its times come from the history.
+			b = append(append(b, `,"lossy":`...), lossy...)
+		}
 		optionalSeconds(`,"rtt_min":`, p.Least)
 		optionalSeconds(`,"rtt_p50":`, p.Median)
 		optionalSeconds(`,"rtt_p99":`, p.P99)
@@ -90,6 +95,9 @@ func appendPoints(b []byte, points []history.Point) []byte {
 			b = append(b, `,"quorum":"`+p.Quorum.String()+`"`...)
 		}
 
+		if p.HasPeriods {
+			b = append(b, `,"has_periods":true`...)
+		}
 		b = append(b, '}')
 	}
 	return b

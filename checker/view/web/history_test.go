@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -94,6 +95,12 @@ func TestAppendPoints(t *testing.T) {
 			case !field.IsExported() || field.Name == "At":
 			case field.Name == "Quorum":
 				p.Quorum = checker.Tri(n % 3)
+			case field.Name == "HasPeriods":
+				p.HasPeriods = n > 0
+			case field.Name == "Lossy":
+				if n > 0 {
+					p.Lossy = history.Lossy{From: p.At, Count: period.Count{Lost: uint64(n), Sent: uint64(2 * n), Over: checker.Seconds(n)}}
+				}
 			default:
 				value.Set(reflect.ValueOf(n).Convert(field.Type))
 			}

@@ -154,7 +154,7 @@ func newAgent(c Config, o *outer) *Agent {
 	}
 
 	a.past = newKeeper(c, a.judge.sources, a.judge.outputs, a.history, a.state)
-	a.notifier.told, a.judge.measured = a.past.Told, a.past.Measured
+	a.notifier.told = a.past.Told
 	a.startWithLiveness("past", keepPast(a.past))
 
 	if c.Control != "" {
@@ -191,7 +191,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	a.planner.subject = &corosyncCluster{config: c, guard: guard, portsChanged: portsChanged}
 
 	ring := newRing(c, guard, historyTask.takeRingPast)
-	ring.forecasts = newForecasts(ring.margin.Model, a.reports, a.traces)
+	ring.forecasts = &forecasts{cluster: ring.margin.Model, reports: a.reports, traces: a.traces}
 	ring.lossAnalyzer = newLossAnalyzer(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
 	ring.writes = &writeWatch{cluster: ring.margin.Model, plans: a.planner.Latest, traces: a.traces, hurry: newSignal()}
 	a.judge.ring = ring

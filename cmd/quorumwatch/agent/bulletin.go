@@ -133,9 +133,6 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 			}
 		}
 		v.Paths = append(v.Paths, path)
-		if p.LostProbes != nil {
-			v.Losses = append(v.Losses, *p.LostProbes)
-		}
 	}
 	v.Troubles = rep.Troubles()
 	v.Queues = rep.Queues()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
@@ -34,7 +35,10 @@ func TestExpectations(t *testing.T) {
 		for _, p := range paths {
 			s := &trace.Series{}
 			s.Append(int(time.Minute/slot), trace.Sample{State: trace.Arrived, Delay: time.Millisecond})
-			s.Append(int(3*time.Second/slot), trace.Sample{State: trace.Lost})
+			for range 20 {
+				s.Append(1, trace.Sample{State: trace.Lost})
+				s.Append(2, trace.Sample{State: trace.Arrived, Delay: time.Millisecond})
+			}
 			recorded.Paths[p] = s
 		}
 		ctx, stop := context.WithCancel(t.Context())
@@ -46,7 +50,7 @@ func TestExpectations(t *testing.T) {
 		}
 		var answers []time.Time
 		for range 40 { // a second of steps
-			x.ask(time.Now(), &checker.Incident{Key: "2"}, paths, &cluster, recorder)
+			x.ask(time.Now(), &checker.Incident{Key: "2"}, paths, &cluster, recorder, period.Of(recorded))
 			synctest.Wait()
 			f := x.Latest(time.Now())["2"]
 			if f == nil || !f.Enough || f.TokenLoss.Every == 0 || f.TokenLoss.Every.Duration() > time.Minute {

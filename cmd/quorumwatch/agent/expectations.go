@@ -3,13 +3,13 @@ package agent
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
@@ -23,7 +23,6 @@ const (
 	expectLatest  = 10 * time.Second
 	expectUsual   = 25 * time.Second
 	expectFor     = 3 * expectLatest // older results are discarded
-	expectPast    = time.Minute      // length of the record that is used
 	expectRest    = 19               // pause after each simulation, as a multiple of its duration
 )
 
@@ -44,7 +43,7 @@ type question struct {
 	key     string
 	at      time.Time
 	cluster model.Cluster
-	recent  *trace.Trace
+	source  model.Source
 	paths   []trace.Path
 }
 
@@ -53,22 +52,23 @@ type asked struct{ first, last time.Time }
 
 // ask requests a prediction for an incident. It can be called in every step, because it does nothing while the last
 // prediction is recent. Latest returns the result a few milliseconds later.
-func (x *expectations) ask(now time.Time, i *checker.Incident, paths []trace.Path, cluster *model.Cluster, r *record.Recorder) {
+func (x *expectations) ask(now time.Time, i *checker.Incident, paths []trace.Path, cluster *model.Cluster, r *record.Recorder, periods *period.Account) {
 	key := i.Key
 	before, known := x.asked[key]
 	if !known || now.Sub(before.last) > expectFor {
 		before = asked{first: now}
 	}
 
-	due := min(max(expectSoonest, before.last.Sub(before.first)/10), expectLatest)
+	due := min(max(expectSoonest, before.last.Sub(before.first)/3), expectLatest)
 	if i.Usual(now) { // The forecast of its line says more.
 		due = expectUsual
 	}
-	if cluster == nil || now.Sub(before.last) < due {
+	if cluster == nil || periods == nil || now.Sub(before.last) < due {
 		return
 	}
 
-	q := question{key: key, at: now, cluster: *cluster, recent: r.Cut(paths, recordBegins(now, i), now), paths: paths}
+	source := model.Source{Record: r.Snapshot(), Periods: periods, Token: cluster.Timeouts.Token}
+	q := question{key: key, at: now, cluster: *cluster, source: source, paths: paths}
 	select {
 	case x.questions <- q:
 		before.last = now
@@ -77,18 +77,6 @@ func (x *expectations) ask(now time.Time, i *checker.Incident, paths []trace.Pat
 	}
 
 	maps.DeleteFunc(x.asked, func(_ string, a asked) bool { return now.Sub(a.last) > expectFor })
-}
-
-// recordBegins returns since when the record shows the present trouble of an incident. What has split the cluster is over once
-// the members are back.
-func recordBegins(now time.Time, i *checker.Incident) time.Time {
-	begin := now.Add(-expectPast)
-	for _, event := range i.Timeline {
-		if event.Kind == incident.EventMemberBack && event.At.After(begin) {
-			begin = event.At
-		}
-	}
-	return begin
 }
 
 // faint reports whether an incident is about a line that loses too little for a minute of the record to show it, or that
@@ -117,21 +105,6 @@ func affectedPaths(i *checker.Incident, links []topology.Link) []trace.Path {
 	return out
 }
 
-// withoutCuts removes the paths of the nodes that another incident has lately cut off from this one. Their record has a gap, and
-// the model would expect it to repeat.
-func withoutCuts(now time.Time, paths []trace.Path, r *checker.Report) []trace.Path {
-	for k := range r.Incidents {
-		cut := &r.Incidents[k]
-		if cut.Cause != incident.Cut || len(cut.Alarm.Starts) == 0 || now.Sub(cut.Warned) > expectPast {
-			continue
-		}
-
-		beyond := func(node uint32) bool { return node != r.Node.ID && cut.Place.Separates(node, r.Node.ID) }
-		paths = slices.DeleteFunc(paths, func(p trace.Path) bool { return beyond(p.From) || beyond(p.To) })
-	}
-	return paths
-}
-
 // Latest returns the predictions for recent questions, by key.
 func (x *expectations) Latest(now time.Time) map[string]*checker.Forecast {
 	newest := x.newest.Load()
@@ -153,7 +126,7 @@ func (x *expectations) run(ctx context.Context, liveness *liveness) error {
 		case q := <-x.questions:
 			liveness.busy()
 			began := time.Now()
-			f := forecast.Soon(q.cluster, q.recent, q.paths, uint64(q.at.UnixNano()))
+			f := forecast.Soon(q.cluster, q.source, q.paths, uint64(q.at.UnixNano()))
 			f.At = q.at
 
 			next := x.Latest(q.at)

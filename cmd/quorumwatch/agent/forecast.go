@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -8,65 +9,66 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/history/record"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 )
 
-// forecasts fits a model to the record, and predicts how often the ring will lose its token.
+// forecasts predicts how often the ring will lose its token if the paths stay as they are.
 type forecasts struct {
 	cluster func() *model.Cluster
 	reports *latestReport
 	traces  *traces
 	newest  atomic.Pointer[madeForecast]
 
-	digest *forecast.Digest
-	erased repairs // The digest lacks their faults.
-	model  forecast.Forecaster
-	rng    *rand.Rand
-	spent  time.Duration // It is the time that this step has used.
+	// Only the judge uses these. shown is made of that forecast and that rate.
+	shown  checker.Forecast
+	ofMade *madeForecast
+	ofLine *forecast.Rate
 }
 
-// madeForecast is a forecast, with the repairs that it has taken into account.
+// madeForecast is a forecast, and the cluster that it is about.
 type madeForecast struct {
 	checker.Forecast
-
-	erased  repairs
-	begin   time.Time // The record began at this time.
-	cluster model.Cluster
+	cluster  model.Cluster
+	hadLines bool // Some paths lost or delayed packets.
 }
 
-func newForecasts(cluster func() *model.Cluster, reports *latestReport, traces *traces) *forecasts {
-	return &forecasts{cluster: cluster, reports: reports, traces: traces, digest: forecast.NewDigest()}
-}
-
-// Latest returns the newest forecast, or nil. One that a repair has outdated has no figures.
-func (f *forecasts) Latest(now time.Time) *checker.Forecast {
+// forJudge returns the newest forecast, or nil. One that is outdated has no figures. If the loss analysis has judged a line, the
+// forecast has its rate of token losses: that has more evidence, and people are told it.
+func (f *forecasts) forJudge(analysis *incident.LossAnalysis) *checker.Forecast {
 	made := f.newest.Load()
-	if made == nil {
+	switch {
+	case made == nil:
 		return nil
-	}
-
-	if made.Enough && f.outdated(now) {
-		const reason = "a fault has ended or returned, or Corosync has other timers; a new forecast follows"
-
+	case made.Enough && f.outdated():
+		const reason = "a fault has ended, or Corosync has other timers; a new forecast follows"
 		return &checker.Forecast{At: made.At, Reason: reason, Text: reason, Wait: checker.Seconds(forecastSoon)}
+	case analysis == nil:
+		return &made.Forecast
 	}
 
-	return &made.Forecast
+	line := cmp.Or(analysis.Whole, analysis.Line)
+	if !line.Judged() {
+		return &made.Forecast
+	}
+	if made != f.ofMade || line.TokenLoss != f.ofLine {
+		f.shown, f.ofMade, f.ofLine = made.With(*line.TokenLoss), made, line.TokenLoss
+	}
+
+	return new(f.shown)
 }
 
-// outdated reports whether the repaired faults or the timers are others than when the newest forecast was made.
-func (f *forecasts) outdated(now time.Time) bool {
-	made := f.newest.Load()
-	if made == nil {
+// outdated reports whether the timers have changed since the newest forecast, or it rests on a line that is repaired.
+func (f *forecasts) outdated() bool {
+	made, running, rep := f.newest.Load(), f.cluster(), f.reports.Latest()
+	if made == nil || rep == nil {
 		return false
 	}
 
-	running := f.cluster()
-	retimed := running != nil && !sameTimers(running, &made.cluster)
-
-	return retimed || repairsAt(now, f.reports.Latest()).differ(made.erased, made.begin)
+	return running != nil && !sameTimers(running, &made.cluster) || made.hadLines && len(rep.Lines) == 0
 }
 
 func sameTimers(a, b *model.Cluster) bool {
@@ -91,83 +93,49 @@ func (f *forecasts) run(ctx context.Context, liveness *liveness) error {
 	wait := forecastSoon
 	for liveness.pause(ctx, min(wait, forecastSoon)) {
 		wait -= forecastSoon
-		if wait <= 0 || f.outdated(time.Now()) {
+		if wait <= 0 || f.outdated() {
 			wait = f.step(ctx)
 		}
 	}
 	return nil
 }
 
-// step reads what is new in the record, and makes a forecast unless a cut is in progress. It returns the time until the next step.
+// step makes a forecast unless a cut is in progress. It returns the time until the next step.
 func (f *forecasts) step(ctx context.Context) time.Duration {
-	cluster := f.cluster()
-	rep := f.reports.Latest()
-	t := f.traces.Snapshot(ctx)
-	if cluster == nil || rep == nil || t == nil {
+	cluster, rep := f.cluster(), f.reports.Latest()
+	if cluster == nil || rep == nil || rep.Outcome != nil {
 		return forecastSoon
 	}
-	if f.rng == nil {
-		f.rng = rand.New(rand.NewPCG(uint64(rep.Node.ID), uint64(t.Start.UnixNano())))
+	source, ok := f.traces.Source(ctx, cluster)
+	if !ok {
+		return forecastSoon
 	}
 
-	f.spent = 0
-	var fit forecast.Fitted
 	c := withSites(*cluster, rep)
-	first, next := t.Span()
-	begin := t.Start.Add(t.At(first))
-	f.work(ctx, func() {
-		// A digest cannot forget a part of its past, so it starts again from the record.
-		repaired := repairsAt(time.Now(), rep)
-		if repaired.differ(f.erased, begin) {
-			f.digest = forecast.NewDigest()
-			f.model = forecast.Forecaster{}
-		}
+	began, rounds, spent := time.Now(), 0, time.Duration(0)
+	more := func() bool {
+		piece := time.Since(began)
+		pause(ctx, min(forecastRest*piece, 2*time.Second))
+		began, rounds, spent = time.Now(), rounds+1, spent+piece
 
-		f.erased = repaired
-		f.digest.Add(repaired.erase(t), next-int(record.Settled/t.Slot))
-	})
-	if rep.Outcome != nil { // a forecast for normal times is useless in a cut
-		return forecastSoon
+		return ctx.Err() == nil && rounds < forecastMaxRounds && (spent < forecastWork || rounds < forecastMinRounds)
 	}
 
-	f.work(ctx, func() { fit = f.digest.Fit(c) })
-	out := f.predict(ctx, c, fit)
+	// With one seed, the figures change only if the network does.
+	out := forecast.Predict(c, source.Present(c.Paths(), time.Hour, writes.Window/2), rand.New(rand.NewPCG(1, 1)), more)
 	if ctx.Err() != nil {
 		return forecastSoon
 	}
-
+	if slices.ContainsFunc(source.Periods.Lines, func(l period.Line) bool { return l.Growing }) {
+		out = out.Changing()
+	}
 	out.At = time.Now()
-	f.newest.Store(&madeForecast{Forecast: out, erased: f.erased, begin: begin, cluster: c})
+	f.newest.Store(&madeForecast{Forecast: out, cluster: c, hadLines: len(source.Periods.Lines) > 0})
 	if !out.Enough {
 		return forecastSoon
 	}
-	spent := min(f.spent, forecastMaxSpent)
-	return max(forecastEvery, time.Duration(float64(spent)/forecastShare))
-}
 
-// predict runs the model for a while, with pauses.
-func (f *forecasts) predict(ctx context.Context, c model.Cluster, fit forecast.Fitted) forecast.Forecast {
-	began, rounds, model := time.Now(), 0, time.Duration(0)
-	return f.model.Predict(c, fit, f.rng, func() bool {
-		rounds++
-		piece := time.Since(began)
-		model += piece
-		f.rest(ctx, piece)
-		began = time.Now()
-		return ctx.Err() == nil && rounds < forecastMaxRounds && (model < forecastWork || rounds < forecastMinRounds)
-	})
-}
-
-// work runs a piece of work, and pauses.
-func (f *forecasts) work(ctx context.Context, piece func()) {
-	began := time.Now()
-	piece()
-	f.rest(ctx, time.Since(began))
-}
-
-func (f *forecasts) rest(ctx context.Context, after time.Duration) {
-	f.spent += after
-	pause(ctx, min(forecastRest*after, 2*time.Second))
+	return max(forecastEvery, time.Duration(float64(min(spent, forecastMaxSpent))/forecastShare))
 }
 
 // withSites sets the sites of the nodes.

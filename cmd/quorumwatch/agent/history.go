@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -171,11 +172,15 @@ func (h *historian) eachPath(at time.Time, take func(history.Series, history.Poi
 		return
 	}
 
-	from := h.instant(at)
+	rep, from := h.reports.Latest(), h.instant(at)
 	to := instants.Earlier(from.Add(history.Step), h.now)
 	for path, peer := range plan.owners {
 		if w, trips, known := prober.Past(path, from, to, h.now); known {
-			take(history.Series{Peer: peer.node, Link: peer.link}, history.NewPath(at, w, trips))
+			point := history.NewPath(at, w, trips)
+			if rep != nil {
+				point.SetPeriods(rep.Periods.Course(period.PathOf(rep.Node.ID, peer.node, peer.link)).Between(from, to))
+			}
+			take(history.Series{Peer: peer.node, Link: peer.link}, point)
 		}
 	}
 }

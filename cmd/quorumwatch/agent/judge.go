@@ -8,7 +8,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -42,7 +41,6 @@ type sources struct {
 	exposure        *exposure
 	livenessChecker *livenessChecker
 	role            *role
-	measured        func() []incident.Measurement
 }
 
 // outputs are the parts that the judge passes its results to. None of them makes it wait.
@@ -217,7 +215,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 		Counters:      j.counters.Latest(now),
 		JobRates:      j.counters.jobs.Latest(),
 		Disk:          j.disk.Latest(now),
-		Measured:      j.measured(),
+		Periods:       j.recording.periods,
 		Probing:       j.probes.probing(now),
 		Proxmox:       j.pve(),
 		Ceph:          j.ceph.Latest(now),

@@ -11,12 +11,6 @@ const (
 	calmAfter  = 3 * time.Second
 )
 
-// On a lossy line, trouble begins and ends all the time, for days. After lastingAfter the judge slows down to lastingEvery.
-const (
-	lastingAfter = 5 * time.Second
-	lastingEvery = 100 * time.Millisecond
-)
-
 // pace says how often the judge runs.
 type pace struct {
 	// first and last are the oldest and the newest trouble since the paths were calm.
@@ -33,11 +27,8 @@ func (p *pace) noteTrouble(now time.Time) {
 
 // every returns the present time between two steps.
 func (p *pace) every(now time.Time) time.Duration {
-	switch {
-	case now.Sub(p.last) >= calmAfter:
+	if now.Sub(p.last) >= calmAfter || p.last.Sub(p.first) >= calmAfter { // On a lossy line, trouble begins and ends all the time, for days.
 		return calmEvery
-	case p.last.Sub(p.first) >= lastingAfter:
-		return lastingEvery
 	}
 
 	return judgeEvery

@@ -21,10 +21,10 @@ func TestPace(t *testing.T) {
 	p.noteTrouble(now)
 	expect("in new trouble", judgeEvery)
 
-	for end := now.Add(lastingAfter); now.Before(end); p.noteTrouble(now) {
+	for end := now.Add(calmAfter); now.Before(end); p.noteTrouble(now) {
 		now = now.Add(time.Second)
 	}
-	expect("in trouble that lasts", lastingEvery)
+	expect("in trouble that lasts", calmEvery)
 
 	now = now.Add(calmAfter)
 	expect("after it", calmEvery)

@@ -10,11 +10,12 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
-	"github.com/quorumwatch/quorumwatch/checker/risk/onset"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -30,7 +31,9 @@ type lossAnalyzer struct {
 	down    downWatch
 
 	analyzer lines.Analyzer
-	hurried  time.Time // Only the judge uses it.
+
+	// Only the judge uses these. It has last asked for an analysis at this time, for the lines that began at that one.
+	hurried, linesFrom time.Time
 }
 
 // analysisResult is an analysis, and what it was made for.
@@ -87,27 +90,30 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 
 	unsure := func(i checker.Incident) bool {
 		young := now.Sub(i.Since) < troubleNewFor && !i.Line.Judged()
-		grown := i.Outgrown(now) && i.Verdict.Kind == policy.Loss && i.Probes.Lost > 0
-
-		// The first figures may include the time before the loss.
-		early := now.Sub(i.Since) < troubleNewFor && i.Figure.Loss.Lost > 0 && now.Sub(s.hurried) >= incident.FigureStays
-
-		return incident.LosesPackets(&i) && young || early || grown || i.Steady && latest == nil || losesBesideJitter(&i, rep)
+		return incident.LosesPackets(&i) && young || i.Steady && latest == nil
 	}
-	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
-	outdated := latest != nil && (stoppedLosing(latest.Line, rep) || s.timersChanged() || s.disagrees() || gapLacksMitigation(now, latest, rep))
 
-	if wantsMitigation || linksChanged || outdated || slices.ContainsFunc(faultsOf(rep), unsure) {
-		s.hurried = now
+	linesFrom := lastChange(rep.Periods)
+	lossChanged := !linesFrom.Equal(s.linesFrom) && (now.Sub(s.hurried) >= incident.FigureStays || latest != nil && latest.Line.Judged() && !latest.Line.Uneven())
+
+	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
+	outdated := latest != nil && (s.timersChanged() || s.disagrees() || gapLacksMitigation(now, latest, rep))
+
+	if wantsMitigation || lossChanged || linksChanged || outdated || slices.ContainsFunc(faultsOf(rep), unsure) {
+		s.hurried, s.linesFrom = now, linesFrom
 		s.hurry.raise()
 	}
 }
 
-// losesBesideJitter reports whether the paths of an incident of jitter lose packets, whose share it cannot name yet.
-func losesBesideJitter(i *checker.Incident, rep *checker.Report) bool {
-	return i.Queue.OnlyJitters() && i.Figure.Loss.Lost < onset.EnoughLost && slices.ContainsFunc(rep.Paths, func(p checker.Path) bool {
-		return p.LostProbes != nil && len(p.LostProbes.Ages) >= onset.FewLost && i.Place.Concerns(incident.PathOf(rep.Node.ID, p.Peer.ID, p.Link))
-	})
+// lastChange returns when the loss of any path last began, changed or ended.
+func lastChange(account *period.Account) (at time.Time) {
+	for _, c := range cmp.Or(account, &period.Account{}).Courses {
+		if n := len(c.Past); c.Present.Condition.Is(period.Lossy) || n > 0 && c.Past[n-1].Condition.Is(period.Lossy) {
+			at = instants.Later(at, c.Present.Since)
+		}
+	}
+
+	return at
 }
 
 // faultsOf returns the open incidents, and the faults that are only noted.
@@ -124,23 +130,6 @@ func (s *lossAnalyzer) timersChanged() bool {
 	was, is := valueOf(&s.newest).cluster, s.cluster()
 
 	return was != nil && is != nil && (was.Timeouts != is.Timeouts || !reflect.DeepEqual(was.Links, is.Links))
-}
-
-// stoppedLosing reports whether a persistent fault with clear and even loss has lost nothing in the last ten seconds. It may be nil.
-func stoppedLosing(line *incident.PersistentFault, rep *checker.Report) bool {
-	if !line.Judged() || line.Uneven() || policy.Packets(line.Loss.Ratio()) < policy.FailingLoss {
-		return false
-	}
-
-	for k := range rep.Paths {
-		if p := &rep.Paths[k]; p.LostProbes != nil && line.Has(incident.PathOf(rep.Node.ID, p.Peer.ID, p.Link)) {
-			return false
-		}
-	}
-
-	return !slices.ContainsFunc(rep.Mesh, func(p checker.MeshRow) bool {
-		return p.LossRatio > 0 && line.Has(incident.PathOf(p.From.ID, p.To.ID, p.Link))
-	})
 }
 
 // gapLacksMitigation reports whether a gap has cost the token since the last analysis. Its warning needs the mitigation.
@@ -176,8 +165,11 @@ func (s *lossAnalyzer) run(ctx context.Context, liveness *liveness) error {
 
 func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 	cluster, p, rep := s.cluster(), s.plans(), s.reports.Latest()
-	record := s.traces.Snapshot(ctx)
-	if cluster == nil || p == nil || rep == nil || record == nil {
+	if cluster == nil || p == nil || rep == nil {
+		return
+	}
+	source, ok := s.traces.Source(ctx, cluster)
+	if !ok {
 		return
 	}
 
@@ -192,11 +184,11 @@ func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 
 	agreed := mitigationStep{file: fileOf(p), step: s.agreed.stepFor(fileOf(p))}
 	analysis := s.analyzer.Analyze(lines.Input{
-		Now: began, Record: record, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
+		Now: began, Record: source.Record, Periods: source.Periods, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
 		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
 		Jitters: slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool { return i.Queue.OnlyJitters() }),
 		Written: func() (whatif.Cluster, error) {
-			return whatif.ReadCluster("corosync.conf", p.text, nil, record.Libknet)
+			return whatif.ReadCluster("corosync.conf", p.text, nil, source.Record.Libknet)
 		},
 	})
 	if rest() {

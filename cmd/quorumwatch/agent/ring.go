@@ -46,9 +46,9 @@ func (r *ring) complete(in *checker.Input, m *merged, facts *machineFacts, route
 	r.weak.check(in.Now, m, in.Proxmox, facts, routes)
 
 	in.Margin = r.margin.margin
-	in.Forecast = r.forecasts.Latest(in.Now)
 	in.Expected = r.expectations.Latest(in.Now)
 	in.LossAnalysis = r.lossAnalyzer.forJudge(in.Now, m.plan)
+	in.Forecast = r.forecasts.forJudge(in.LossAnalysis)
 	in.Writes = r.writes.newest.Load()
 	in.Tolerance = r.tolerance.of(m)
 	in.Lint = r.weak.found
@@ -73,8 +73,8 @@ func (r *ring) follow(
 	faults := faultsOf(rep)
 	for i := range faults {
 		if x := &faults[i]; x.Cause.IsLossOrDelay() && !faint(now, x) {
-			paths := withoutCuts(now, affectedPaths(x, m.cluster.Links), rep)
-			r.expectations.ask(now, x, recorder.Attended(paths, now), r.margin.Model(), recorder)
+			paths := affectedPaths(x, m.cluster.Links)
+			r.expectations.ask(now, x, recorder.Attended(paths, now), r.margin.Model(), recorder, rep.Periods)
 		}
 	}
 	r.lossAnalyzer.agreed.follow(rep, in.views)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
+	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -26,7 +28,7 @@ type traces struct {
 	log    zerolog.Logger
 
 	jobs     chan record.Job // The judge closes it.
-	requests chan chan<- *trace.Trace
+	requests chan chan<- model.Source
 	hurry    signal // It makes the judge run at once.
 }
 
@@ -36,35 +38,43 @@ func newTraces(c record.Config, state *statedir.Dir, log zerolog.Logger) *traces
 		state:    state,
 		log:      log,
 		jobs:     make(chan record.Job, traceQueue),
-		requests: make(chan chan<- *trace.Trace, 4),
+		requests: make(chan chan<- model.Source, 4),
 		hurry:    newSignal(),
 	}
 }
 
 // Snapshot requests the record from the judge's next step. It returns nil if there is none.
-func (t *traces) Snapshot(ctx context.Context) *trace.Trace { return t.request(ctx, nil) }
+func (t *traces) Snapshot(ctx context.Context) *trace.Trace { return t.request(ctx, nil).Record }
 
 // SnapshotNow is Snapshot for a person who waits: the judge runs at once.
-func (t *traces) SnapshotNow(ctx context.Context) *trace.Trace { return t.request(ctx, t.hurry) }
+func (t *traces) SnapshotNow(ctx context.Context) *trace.Trace { return t.request(ctx, t.hurry).Record }
+
+// Source is Snapshot with the periods, for the models of a cluster. It returns false if there are none.
+func (t *traces) Source(ctx context.Context, c *model.Cluster) (model.Source, bool) {
+	source := t.request(ctx, nil)
+	source.Token = c.Timeouts.Token
+
+	return source, source.Periods != nil
+}
 
 // request raises a signal, which may be nil, when its request is waiting.
-func (t *traces) request(ctx context.Context, waiting signal) *trace.Trace {
+func (t *traces) request(ctx context.Context, waiting signal) model.Source {
 	ctx, cancel := context.WithTimeout(ctx, traceWait)
 	defer cancel()
 
-	answer := make(chan *trace.Trace, 1)
+	answer := make(chan model.Source, 1)
 	select {
 	case t.requests <- answer:
 		waiting.raise()
 	case <-ctx.Done():
-		return nil
+		return model.Source{}
 	}
 
 	select {
 	case snapshot := <-answer:
 		return snapshot
 	case <-ctx.Done():
-		return nil
+		return model.Source{}
 	}
 }
 
@@ -96,9 +106,11 @@ type recording struct {
 	traces   *traces
 
 	recorder *record.Recorder // It is nil until there is a plan.
-	recalled *trace.Trace     // It is the record of an earlier run, until that is continued.
-	saved    time.Time        // The record was begun or last written then.
-	urgent   bool             // There is trouble, and the record has to be written now.
+	tracker  period.Tracker
+	periods  *period.Account // It is that of the record.
+	recalled *trace.Trace    // It is the record of an earlier run, until that is continued.
+	saved    time.Time       // The record was begun or last written then.
+	urgent   bool            // There is trouble, and the record has to be written now.
 }
 
 // step updates the record, passes the traces of incidents to the writer, and answers a request for a snapshot.
@@ -120,11 +132,14 @@ func (r *recording) step(now time.Time, m *merged, prober *keyedProber, status c
 	r.recorder.Step(now, record.Input{
 		Cluster: m.plan.recorded, Prober: prober.Prober, Status: status, Report: rep, Guests: m.guests,
 	})
+	recorded, ready := r.recorder.Trace()
+	r.tracker.UnusualDelay = m.plan.settings.UnusualDelay
+	r.periods = r.tracker.Step(now, recorded, ready)
 	r.flush(now, false)
 
 	select {
 	case answer := <-r.traces.requests:
-		answer <- r.recorder.Snapshot()
+		answer <- model.Source{Record: r.recorder.Snapshot(), Periods: r.periods}
 	default:
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // writeWatch finds the links that are too bad for HA. It is a task of its own, because a loss analysis can take longer
@@ -51,26 +50,32 @@ func (w *writeWatch) run(ctx context.Context, liveness *liveness) error {
 		}
 
 		liveness.busy()
-		if cluster, record := w.cluster(), w.traces.Snapshot(ctx); cluster != nil && record != nil {
-			answer := w.follower.Step(time.Now(), *cluster, record)
-			if answer.TooBad() {
-				answer.Cure = w.cure(answer.At, *cluster, record)
-			}
-			w.newest.Store(answer)
+		if cluster := w.cluster(); cluster != nil {
+			w.step(ctx, cluster)
 		}
 	}
 }
 
+func (w *writeWatch) step(ctx context.Context, cluster *model.Cluster) {
+	if source, ok := w.traces.Source(ctx, cluster); ok {
+		answer := w.follower.Step(time.Now(), *cluster, source)
+		if answer.TooBad() {
+			answer.Cure = w.cure(answer.At, *cluster, source)
+		}
+		w.newest.Store(answer)
+	}
+}
+
 // cure returns the edits for the recommended timers, if corosync.conf lacks them and HA bears all links with them.
-func (w *writeWatch) cure(now time.Time, running model.Cluster, record *trace.Trace) []string {
-	written, err := whatif.ReadCluster("corosync.conf", w.plans().text, nil, record.Libknet)
+func (w *writeWatch) cure(now time.Time, running model.Cluster, source model.Source) []string {
+	written, err := whatif.ReadCluster("corosync.conf", w.plans().text, nil, source.Record.Libknet)
 	if err != nil {
 		return nil
 	}
 
-	tolerant, set := written.WithRecommended(written.HealthyRound(record))
+	tolerant, set := written.WithRecommended(written.HealthyRound(source.Record))
 	running.Timeouts, running.Links = tolerant.Timeouts, tolerant.Links
-	if len(set) == 0 || w.cured.Step(now, running, record).TooBad() {
+	if len(set) == 0 || w.cured.Step(now, running, source).TooBad() {
 		return nil
 	}
 

@@ -186,7 +186,7 @@ func (e *entry) update(source evidence.Source, pairs []evidence.Pair) {
 	}
 }
 
-// Newest is the key that stands for the newest incident.
+// Newest is the key that stands for the newest incident, or for the bad line that has caused it.
 const Newest = "last"
 
 // nearEnough is how far an instant may lie outside of an incident. The first sign differs from node to node, as do the clocks.
@@ -195,6 +195,31 @@ const nearEnough = 10 * time.Minute
 // find returns the incident that has or had a key: the one nearest to an instant, or with the zero time the newest. It
 // returns nil if there is none.
 func find(entries []entry, key string, at time.Time) *entry {
+	found := findKey(entries, key, at)
+	if key != Newest || found == nil {
+		return found
+	}
+
+	// The newest incident is often an effect of a bad line, which has opened earlier.
+	for n := range slices.Backward(entries) {
+		if e := &entries[n]; !e.absorbed && explains(&e.Incident, &found.Incident) {
+			return e
+		}
+	}
+
+	return found
+}
+
+// explains reports whether an incident is the fault of a line, and another one is its effect.
+func explains(line, effect *checker.Incident) bool {
+	overlaps := !line.Since.After(effect.Since) && (line.Ended.IsZero() || line.Ended.After(effect.Since))
+	sameLink := line.Place.Link == effect.Fault.Where.Link || line.Place.Link == incident.AllLinks
+	lastLink := effect.Kind == incident.KindHALink && line.Cause.IsLossOrDelay() && sameLink
+
+	return overlaps && (lastLink || effect.PartOf != "" && hasKey(line, effect.PartOf))
+}
+
+func findKey(entries []entry, key string, at time.Time) *entry {
 	var found *entry
 	nearest := nearEnough
 

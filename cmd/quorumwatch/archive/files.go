@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
 )
@@ -108,6 +109,8 @@ func (c Config) outagesOf(e *entry) ([]evidence.Pair, error) {
 			To   evidence.End `json:"to"`
 			Out  way          `json:"out"`
 			Back way          `json:"back"`
+
+			Periods []period.Period `json:"periods"`
 		} `json:"pairs"`
 	}
 
@@ -120,7 +123,7 @@ func (c Config) outagesOf(e *entry) ([]evidence.Pair, error) {
 	var pairs []evidence.Pair
 	for _, p := range stored.Pairs {
 		pairs = append(pairs, evidence.Pair{
-			From: p.From, To: p.To,
+			From: p.From, To: p.To, Periods: p.Periods,
 			Out:  evidence.Way{Outages: p.Out.Outages, Run: p.Out.Run},
 			Back: evidence.Way{Outages: p.Back.Outages, Run: p.Back.Run},
 		})

@@ -20,7 +20,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
@@ -64,11 +63,7 @@ type kept struct {
 	entries  []entry
 	journal  month.Journal
 	silences []evidence.Silence
-	measured []incident.Measurement
 }
-
-// Measured returns the times and counts of the present losses and queues.
-func (k *Keeper) Measured() []incident.Measurement { return k.kept.Load().measured }
 
 // New returns a Keeper. Run starts it.
 func New(c Config) *Keeper {
@@ -152,7 +147,7 @@ func (r *run) merge(report *checker.Report) {
 	r.entries = merge(r.entries, report, r.Moves())
 }
 
-// follow adds the newest packets to the incidents that are not final, and measures the present faults.
+// follow adds the newest packets to the incidents that are not final.
 func (r *run) follow(ctx context.Context, report *checker.Report) {
 	source := evidence.Source{Report: report, Silences: r.silences}
 	hasRecord := func() bool {
@@ -160,13 +155,6 @@ func (r *run) follow(ctx context.Context, report *checker.Report) {
 			source.Record = r.Record(ctx)
 		}
 		return source.Record != nil
-	}
-
-	r.measured = nil
-	measure := func(i *checker.Incident, pairs []evidence.Pair) {
-		if m, found := source.Measure(i, pairs); found {
-			r.measured = append(r.measured, m)
-		}
 	}
 
 	for i := range r.entries {
@@ -183,14 +171,6 @@ func (r *run) follow(ctx context.Context, report *checker.Report) {
 			r.Log.Warn().Err(err).Msg("the earlier packets of an incident are lost")
 		}
 		e.update(source, pairs)
-		measure(&e.Incident, e.Pairs)
-	}
-
-	for k := range report.Noted {
-		if i := &report.Noted[k]; i.Period.Opened.IsZero() && evidence.MayBeTold(report.At, i) && hasRecord() {
-			fault := incident.Recorded(*i)
-			measure(&fault, source.Follow(&fault, nil))
-		}
 	}
 }
 

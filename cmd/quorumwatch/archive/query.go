@@ -111,13 +111,15 @@ type Incidents struct {
 
 // Select returns the incidents that have or had a key, and that had not ended before an instant. Both may be zero.
 func (all Incidents) Select(key string, since time.Time) Incidents {
-	var newest time.Time
+	var entries []entry
 	for _, i := range slices.Concat(all.Open, all.Past) {
-		newest = instants.Later(newest, i.Opened)
+		entries = append(entries, entry{head: head{Incident: i}, opened: i.Opened})
 	}
+	slices.SortStableFunc(entries, func(a, b entry) int { return a.opened.Compare(b.opened) })
+	newest := find(entries, Newest, time.Time{})
 
 	unwanted := func(i checker.Incident) bool {
-		named := key == "" || hasKey(&i, key) || key == Newest && i.Opened.Equal(newest)
+		named := key == "" || hasKey(&i, key) || key == Newest && i.Key == newest.Incident.Key && i.Opened.Equal(newest.opened)
 		return !named || !i.Ended.IsZero() && i.Ended.Before(since)
 	}
 	return Incidents{

@@ -127,7 +127,7 @@ func (x *screen) history(r *checker.Report) {
 		for _, w := range p.Windows[max(len(p.Windows)-room, min(1, len(p.Windows))):] {
 			periods += pad("last "+format.Round(w.Length.Duration()), -lossWidth-gapWidth)
 			head += pad("lost", -lossWidth) + pad("gap", -gapWidth)
-			text += " " + pad(format.Loss(view.PacketLoss(w)), 1-lossWidth) + pad(format.Round(w.WorstGap.Duration()), -gapWidth)
+			text += " " + pad(format.Loss(w.PacketLoss()), 1-lossWidth) + pad(format.Round(w.WorstGap.Duration()), -gapWidth)
 		}
 
 		if i == 0 {

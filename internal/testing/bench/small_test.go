@@ -54,14 +54,9 @@ type contender struct {
 func BenchmarkSmallCluster(b *testing.B) {
 	lab.Require(b)
 
-	contenders := []*contender{{name: "today", program: todaysProgram(b), port: 5412}}
-	if program := os.Getenv(releaseVariable); program != "" {
-		contenders = append(contenders, &contender{name: "release", program: program, port: 5512})
-	}
+	contenders, references := contenders(b), references(b)
 
-	references := references(b)
-
-	nodes := startCluster(b)
+	nodes := startCluster(b, smallCluster(b)).Nodes()
 	for _, n := range nodes {
 		for _, c := range contenders {
 			c.start(b, n)
@@ -100,6 +95,16 @@ func BenchmarkSmallCluster(b *testing.B) {
 	}
 }
 
+// contenders returns today's agent, and a release if one is named.
+func contenders(b *testing.B) []*contender {
+	all := []*contender{{name: "today", program: todaysProgram(b), port: 5412}}
+	if program := os.Getenv(releaseVariable); program != "" {
+		all = append(all, &contender{name: "release", program: program, port: 5512})
+	}
+
+	return all
+}
+
 func todaysProgram(b testing.TB) string {
 	if program := os.Getenv(todayVariable); program != "" {
 		return program
@@ -116,11 +121,7 @@ func build(b testing.TB, folder string) string {
 	return program
 }
 
-// startCluster returns the nodes of a cluster that has formed.
-func startCluster(b *testing.B) []*lab.Node {
-	ctx, cancel := context.WithTimeout(b.Context(), 2*time.Minute)
-	defer cancel()
-
+func smallCluster(b *testing.B) lab.Spec {
 	spec := lab.Spec{Sites: []lab.Site{{Name: "a", Nodes: smallNodes}}, Links: smallLinks}
 	if text := os.Getenv(lossVariable); text != "" {
 		loss, err := strconv.ParseFloat(text, 64)
@@ -129,6 +130,14 @@ func startCluster(b *testing.B) []*lab.Node {
 		}
 		spec.Rules = []impair.Rule{{Name: "loss", Inside: true, Loss: loss}}
 	}
+
+	return spec
+}
+
+// startCluster returns a cluster that has formed.
+func startCluster(b *testing.B, spec lab.Spec) *lab.Lab {
+	ctx, cancel := context.WithTimeout(b.Context(), 2*time.Minute)
+	defer cancel()
 
 	l, err := lab.New(ctx, spec)
 	if err != nil {
@@ -142,7 +151,7 @@ func startCluster(b *testing.B) []*lab.Node {
 	if err := l.WaitFormed(ctx); err != nil {
 		b.Fatal(err)
 	}
-	return l.Nodes()
+	return l
 }
 
 func (c *contender) webAddress() string { return fmt.Sprint("127.0.0.1:", c.port+3000) }

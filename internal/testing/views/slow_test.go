@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
@@ -33,12 +34,14 @@ func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
 
 	where := incident.Target{Kind: incident.TargetNetwork, Nodes: []checker.NodeRef{node}, Link: 0}
 	text := format.TextOf("the network of " + node.Name + " " + lossText)
+	loss := period.Count{Lost: 150, Sent: 10000}
+	r.Lines = []period.Line{{Condition: period.Lossy, Loss: loss, Directions: []period.Direction{{From: 1, To: node.ID}, {From: node.ID, To: 1}, {From: 2, To: node.ID}, {From: node.ID, To: 2}}}}
 	r.Noted = []checker.Incident{{
 		Key: "3@0", Title: text, Cause: incident.Loss, Severity: checker.Info, Tolerated: tolerated,
 		Since: r.At.Add(-time.Hour), Warned: r.At.Add(-time.Minute),
 		Place:       incident.Place{Side: []uint32{node.ID}, Link: 0},
 		Fault:       incident.Fault{Where: where, Text: text},
-		Line:        &incident.PersistentFault{Loss: incident.Count{Lost: 150, Sent: 10000}},
+		Line:        &incident.PersistentFault{Loss: loss},
 		Instruction: incident.Instruction{Action: incident.ActionStopLoss, Target: where},
 		Advice:      format.TextOf("find " + repairText),
 	}}
@@ -78,7 +81,7 @@ func TestToleratedFault(t *testing.T) {
 	}
 
 	faults := view.NewMap(r).Sites[0].Faults()
-	if want := "link 0 at " + node.Name + " loses 1.5 %"; len(faults) != 1 || faults[0].Text != want {
+	if want := "link 0 at " + node.Name + " loses 1.5 % both ways"; len(faults) != 1 || faults[0].Text != want {
 		t.Errorf("the map has %+v, want %q", faults, want)
 	}
 

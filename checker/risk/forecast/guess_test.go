@@ -17,10 +17,11 @@ func TestGuessedPaths(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 5))
 	r := record(c, wan(c, model.Process{Loss: 0.02, Delay: model.Delay{Usual: 5 * time.Millisecond}}), 10*time.Minute,
 		func(p trace.Path) bool { return p.From == 1 && p.To == 3 }, 0, rng)
-	f := fitOf(c, r)
-	near(t, "loss of the other direction of other nodes", lossOf(f.Lines, trace.Path{From: 4, To: 2}), 0.02, 1.3)
-	if len(f.Guessed) != 7 || len(f.Blind) != 4 {
-		t.Errorf("guessed %v, blind %v", f.Guessed, f.Blind)
+	s := present(c, r)
+	f := Predict(c, s, rng, rounds(1))
+	near(t, "loss of the other direction of other nodes", s.Path(trace.Path{From: 4, To: 2}).Loss, 0.02, 1.3)
+	if f.Guessed != 7 || f.Blind != 4 {
+		t.Errorf("%+v", f)
 	}
 }
 
@@ -56,11 +57,11 @@ func TestForecastWithFewAgents(t *testing.T) {
 				c.Nodes[i].Site = ""
 			}
 		}
-		f := fitOf(c, r)
-		if math.Abs(f.Known-tt.known) > 1e-3 || len(f.Guessed) != tt.guessed || len(f.Blind) != tt.unseen {
-			t.Errorf("%s: known %.3f, guessed %v, blind %v", tt.name, f.Known, f.Guessed, f.Blind)
+		s := present(c, r)
+		got := Predict(c, s, rand.New(rand.NewPCG(1, 1)), rounds(1))
+		if known := evidenceOf(s, c.Paths()).known; math.Abs(known-tt.known) > 1e-3 {
+			t.Errorf("%s: known %.3f", tt.name, known)
 		}
-		got := Predict(c, f, rand.New(rand.NewPCG(1, 1)), rounds(1))
 		if got.Enough != (tt.want == "") || !strings.Contains(got.Reason, tt.want) || got.Guessed != tt.guessed || got.Blind != tt.unseen || got.Paths != 20 {
 			t.Errorf("%s: %+v", tt.name, got)
 		}

@@ -1,0 +1,163 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// This file takes the times and the count of a loss or a queue from the periods of its paths. Symptoms show seconds or
+// minutes late, and outlast the fault.
+
+// followPaths updates the Period. The fault has not begun before the previous one at its place has ended.
+func (i *Incident) followPaths(account *period.Account, earliest time.Time) {
+	var from, to time.Time
+	switch courses := i.courses(account); {
+	case HasQueue(i):
+		from, to = i.timesOfQueue(courses)
+	case HasLoss(i):
+		from, to = i.countLoss(courses)
+	}
+	if from.IsZero() {
+		return
+	}
+
+	// Since may be the beginning of a whole record, from which the loss analysis has counted.
+	from = instants.Later(from, earliest)
+	if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.Period.From.IsZero() {
+		from = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
+	}
+	i.Period.From = from
+
+	const queueFades = 15 * time.Second // The symptoms of a queue may outlast it by that much.
+	if HasQueue(i) && i.Period.To.Sub(to) < queueFades {
+		i.Period.To = to
+	}
+	i.seenAt(to)
+}
+
+// courses returns those of the paths between the ends of the incident.
+func (i *Incident) courses(account *period.Account) (all []*period.Course) {
+	if account == nil || !i.Cause.IsLossOrDelay() {
+		return nil
+	}
+
+	for _, c := range account.Courses {
+		if i.Joins(Path(c.Path)) {
+			all = append(all, c)
+		}
+	}
+
+	return all
+}
+
+// Joins reports whether a path crosses the place, and connects nodes whose paths are bad, as far as the incident names them.
+func (i *Incident) Joins(p Path) bool {
+	named := func(node uint32) bool { return slices.Contains(i.Ends, node) || slices.Contains(i.Across, node) }
+
+	return i.Place.Concerns(p) && (len(i.Ends) == 0 || len(i.Across) == 0 || named(p.A) && named(p.B))
+}
+
+// timesOfQueue returns the time of the periods in which packets have waited for a good part of the longest wait.
+func (i *Incident) timesOfQueue(courses []*period.Course) (from, to time.Time) {
+	const waitedShare = 8
+
+	first, last := Span(i)
+	for _, c := range courses {
+		for _, p := range c.Between(first, last.Add(badFor)) {
+			if trips := p.RoundTrip; p.Condition.Is(period.Delayed) && waitedShare*(trips.Typical-trips.Usual) >= i.Queue.Longest {
+				from, to = instants.Earlier(cmp.Or(from, p.From), p.From), instants.Later(to, p.To)
+			}
+		}
+	}
+
+	return from, to
+}
+
+// countLoss counts the lossy periods since the first sign, and returns their time.
+func (i *Incident) countLoss(courses []*period.Course) (from, to time.Time) {
+	first, _ := Span(i)
+	losses := make([][]period.Period, len(courses))
+	for k, c := range courses {
+		for p := range c.Losses {
+			if !p.To.After(first) {
+				break
+			}
+			losses[k] = append(losses[k], p)
+		}
+	}
+	highest, _ := period.Worst(slices.Concat(losses...))
+
+	var whole, worst period.Count
+	for k, c := range courses {
+		own := slices.DeleteFunc(losses[k], func(p period.Period) bool { return !i.hasLossOf(&p, highest.Loss()) })
+		for _, p := range own {
+			if whole = whole.Plus(p.Loss()); from.IsZero() || p.From.Before(from) {
+				from = p.From
+			}
+			to = instants.Later(to, instants.Earlier(p.To, c.LastLost))
+		}
+		if p, found := period.Worst(own); found {
+			over := max(worst.Over, p.Loss().Over)
+			worst = worst.Plus(p.Loss())
+			worst.Over = over
+		}
+	}
+
+	// The account forgets old periods, and begins anew after a restart.
+	if reachesBack := !from.After(first.Add(timeError)); whole.Lost > 0 && (reachesBack || whole.Lost > i.Period.Loss.Lost) {
+		if i.Period.Loss.Lost == 0 {
+			i.Period.LossBefore = lossBefore(courses, from)
+		}
+		whole.Over = format.Seconds(to.Sub(from))
+		i.Period.Loss, i.Period.WorstLoss = whole, worst
+	}
+
+	return from, to
+}
+
+// hasLossOf reports whether a period is a part of the fault, and not only the stray packets that its path loses at any time.
+func (i *Incident) hasLossOf(p *period.Period, highest period.Count) bool {
+	least := highest.Ratio()
+	if i.Period.GoesOnAs(i.Line) && i.Line.Loss.Lost > 0 { // Its loss may have become lighter.
+		least = min(least, i.Line.Loss.Ratio())
+	}
+	loss := p.Loss().Ratio()
+
+	return p.Condition.Is(period.Lossy) && period.StrayBelow*loss >= least && loss > clearlyMore*i.Period.LossBefore
+}
+
+// lossBefore returns the share that some paths lost in their periods before a time.
+func lossBefore(courses []*period.Course, from time.Time) float64 {
+	var sum period.Count
+	for _, c := range courses {
+		for p := range c.Losses {
+			if p.From.Before(from.Add(-timeError)) {
+				sum = sum.Plus(p.Loss())
+				break
+			}
+		}
+	}
+
+	return sum.Ratio()
+}
+
+// lossHasStopped reports whether the paths have been without the loss of the fault for longer than chance explains.
+func (i *Incident) lossHasStopped(account *period.Account) bool {
+	const missedPackets, stoppedAfter = 20, 30 * time.Minute
+
+	var since period.Count
+	courses := i.courses(account)
+	for _, c := range courses {
+		if c.IsDown || i.hasLossOf(&c.Present, i.Period.Loss) {
+			return false
+		}
+		since = since.Plus(c.Present.Loss())
+	}
+
+	return i.Period.Loss.Ratio()*float64(since.Sent) >= missedPackets || since.Over.Duration() > stoppedAfter*time.Duration(len(courses))
+}
