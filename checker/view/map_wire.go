@@ -275,7 +275,7 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 		if worst == nil || p.Loss > worst.Loss {
 			worst = p
 		}
-		if p.Loss > 0 && p.Line.LossOf(p.From.ID, p.To.ID) > 0 {
+		if s.r.Lines != nil && p.Loss > 0 && p.Line.LossOf(p.From.ID, p.To.ID) > 0 { // An older Report has no directions.
 			w.Forward, w.Backward = w.Forward || !reversed, w.Backward || reversed
 		}
 	})
