@@ -77,7 +77,7 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 	runs = min(runs, max(1, int(most/max(length(blocks), 1))))
 
 	// A large cluster that loses packets all the time gets fewer runs. Each of them has as many losses as many runs of a small one.
-	const leastRuns, packetsPerRun = 4, 100_000
+	const leastRuns, packetsPerRun = 4, 150_000
 
 	out, losses, packets := &Ring{}, []loss{}, uint64(0)
 	disruptions, splits, downs, broken := 0, 0, 0, time.Duration(0)

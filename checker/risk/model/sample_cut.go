@@ -150,7 +150,10 @@ func (c *cutter) outages(p trace.Path, first int) (all []outage, earlier time.Ti
 func (c *cutter) sample(p trace.Path, parts []part) *SampledPath {
 	first, present := parts[0].from, c.course(p).Present
 	outages, earlier := c.outages(p, first)
-	s := &SampledPath{slots: c.end - first, Lost: parts[len(parts)-1].Lost}
+	s := &SampledPath{slots: c.end - first}
+	for _, x := range parts {
+		s.Lost += x.Lost
+	}
 	s.Evidence = max(c.Record.At(s.slots), present.To.Sub(instants.Later(present.From, earlier)))
 
 	var known, single, inBursts, late int
