@@ -111,7 +111,7 @@ const (
 	EnoughLost = 25
 )
 
-// Beside a loss, what is less than a StrayBelow-th of it are stray packets.
+// StrayBelow tells stray packets from a loss beside them: they are less than its share divided by this number.
 const StrayBelow = 6
 
 // Ratio returns the share of the packets that were lost.

@@ -294,7 +294,7 @@ func figuresOf(s *whatif.Setting) []figure {
 		gap, lost = share(r.WorstGap, t.Token), fmt.Sprintf("in %d of %d runs", r.Lost, r.Runs)
 		losses, splits, downs = perHour(r.Losses), perHour(r.Splits), perHour(r.LinkDowns)
 	}
-	if s.Expected != nil {
+	if s.Expected != nil && (s.Ring == nil || s.Ring.Lost == 0) { // Otherwise the record has given the rate.
 		expected = perHour(*s.Expected)
 	}
 	if s.Tolerance != nil {
