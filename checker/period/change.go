@@ -55,7 +55,8 @@ func (k *track) borders(first int) func(func(int) bool) {
 	}
 }
 
-// endChangedLoss ends the present periods of some paths if their loss has changed. It examines the time that all of them have.
+// endChangedLoss ends the present periods of some paths if their loss has changed. It seeks the change in the time that all of
+// them have. So a path that has missed the change of the others follows them.
 func endChangedLoss(group []*track, c clumps) {
 	first := 0
 	for _, k := range group {
@@ -66,10 +67,8 @@ func endChangedLoss(group []*track, c clumps) {
 	walks := make([]walk, 0, 8)
 	for _, k := range group {
 		walks = append(walks, walk{blocks: k.blocks})
-		whole.add(new((&walk{blocks: k.blocks}).after(first)), 1)
-		if k.blocks[0].from == first {
-			whole.add(&k.earlier, 1)
-		}
+		whole.add(&k.earlier, 1)
+		whole.add(&k.sum, 1)
 	}
 
 	at, most, falls := 0, leastEvidence*c.size(), false
