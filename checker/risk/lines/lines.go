@@ -152,9 +152,12 @@ func (s *Analyzer) Analyze(in Input) *incident.LossAnalysis {
 	return out
 }
 
-// HoldsFor returns how long the newest analysis holds, up to a limit. One that has come too early for the worst interruption of its line
-// holds only until the record has that interruption: it may be the reason for the line's only message.
+// HoldsFor returns how long the newest analysis holds, up to a limit. One that has come too early for a loss holds until that has lasted
+// long enough. One that lacks the worst interruption of its line holds until the record has it: it may be the reason for the line's only message.
 func (s *Analyzer) HoldsFor(most time.Duration) time.Duration {
+	if s.lastLoss.young() {
+		most = min(most, onset.Steady-s.lastLoss.count.Over.Duration()+time.Second)
+	}
 	if s.interruptions.worstPending {
 		return min(most, recordSettles+interruptionApart)
 	}
@@ -183,8 +186,7 @@ type estimate struct {
 type parts struct{ loss, interruptions *estimate }
 
 func (s *Analyzer) judge(sim simulator, loss steadyLoss) (p parts) {
-	young := loss.known() && loss.count.Over.Duration() < onset.Steady
-	if young || s.tooLossy {
+	if loss.young() || s.tooLossy {
 		return p
 	}
 

@@ -39,6 +39,9 @@ type steadyLoss struct {
 func (l steadyLoss) known() bool    { return l.count.Lost > 0 }
 func (l steadyLoss) ratio() float64 { return l.count.Ratio() }
 
+// young reports whether the loss has not yet lasted long enough to be a property of its line.
+func (l steadyLoss) young() bool { return l.known() && l.count.Over.Duration() < onset.Steady }
+
 // height returns the loss of the peaks, as a multiple of the mean. It is 1 for even loss.
 func (l steadyLoss) height() float64 {
 	if l.uneven == nil {
