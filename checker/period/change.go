@@ -19,29 +19,6 @@ const (
 	piece          = 2 * time.Second
 )
 
-// A walk goes back through the present period of a path, and adds up what lies behind it.
-type walk struct {
-	blocks []block // These have yet to be added in whole.
-	whole  tally
-}
-
-// after returns the tally from a slot on. Each call must name an earlier one.
-func (w *walk) after(slot int) tally {
-	for n := len(w.blocks) - 1; n >= 0; n-- {
-		b := &w.blocks[n]
-		if b.from < slot {
-			sum := w.whole
-			sum.add(&b.tally, max(0, float64(b.until-slot)/float64(b.until-b.from)))
-
-			return sum
-		}
-		w.whole.add(&b.tally, 1)
-		w.blocks = w.blocks[:n]
-	}
-
-	return w.whole
-}
-
 // borders yields the slots at which a change may lie, from the end of a time back to its first slot. They get rarer with their age.
 func (k *track) borders(first int) func(func(int) bool) {
 	return func(yield func(int) bool) {

@@ -87,6 +87,28 @@ func TestEvenLossIsOnePeriod(t *testing.T) {
 	whole.want(t, "20 minutes are one period of one line", 0.95)
 }
 
+// A loss that rises slowly has no clear borders. Agents that have begun at other times must still give it one figure, and the present one.
+func TestRisingLoss(t *testing.T) {
+	var agree, present rate
+	for _, seed := range tier.NewSeries(t, 10, 10, 200) {
+		rng := rand.New(rand.NewPCG(seed, 3))
+		l, loss, factor := anyLine(rng), 0.01, between(rng, 1.02, 1.08)
+		for range 40 {
+			loss *= factor
+			l.phases = append(l.phases, phase{lasts: 15 * time.Second, loss: loss})
+		}
+
+		record := l.record(rng)
+		_, end := record.Span()
+		early, late := period.Of(record).Lines[0].Loss.Ratio(), period.Of(record.Cut(1+rng.IntN(end/2), end)).Lines[0].Loss.Ratio()
+		agree.add(max(early, late) <= 1.15*min(early, late))
+		present.add(max(early, loss) <= 1.25*min(early, loss))
+	}
+
+	agree.want(t, "two agents agree within 15 %", 0.95)
+	present.want(t, "the figure is within a quarter of the newest loss", 0.85)
+}
+
 // want is a period that a line must have. Its times count from the start.
 type want struct {
 	condition period.Condition

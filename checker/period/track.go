@@ -21,8 +21,11 @@ type track struct {
 	next int // The record has been read up to this slot.
 	ways [2]way
 
-	// blocks are the present period, and sum is their sum. The older blocks are the longer ones.
-	blocks []block
+	// counted has the lost packets of all periods, for the figure of a line.
+	counted blocks
+
+	// blocks are the present period, and sum is their sum.
+	blocks blocks
 	sum    tally
 	clumps clumps
 
@@ -79,45 +82,13 @@ func tripOf(level float64) format.Seconds {
 	return format.Seconds(time.Duration(math.Expm1(level) * float64(levelFrom)).Round(10 * time.Microsecond))
 }
 
-// A block is the tally of the slots from one to just before another.
-type block struct {
-	from, until int
-	tally
-}
-
-// maxBlocks limits the blocks of a period. A change is then found to about a tenth of the time that it took to show.
-const maxBlocks = 32
-
 // append adds the newest block.
 func (k *track) append(b block) {
-	const sameLevel = 0.05
-
 	k.sum.add(&b.tally, 1)
-	k.blocks = append(k.blocks, b)
+	k.blocks = k.blocks.with(b)
 
-	last := len(k.blocks) - 1
-	switch before := &k.blocks[max(last-1, 0)]; {
-	case last > 0 && before.events()+b.events() == 0 && math.Abs(before.level()-b.level()) < sameLevel:
-		k.join(last)
-	case last >= maxBlocks:
-		share := func(n int) float64 {
-			return float64(k.blocks[n].until-k.blocks[n-1].from) / float64(b.until-k.blocks[n-1].from)
-		}
-		least := 1
-		for n := 2; n < last; n++ {
-			if share(n) < share(least) {
-				least = n
-			}
-		}
-		k.join(least)
-	}
-}
-
-// join adds a block to the one before it.
-func (k *track) join(n int) {
-	k.blocks[n-1].add(&k.blocks[n].tally, 1)
-	k.blocks[n-1].until = k.blocks[n].until
-	k.blocks = slices.Delete(k.blocks, n, n+1)
+	b.timed, b.typical, b.high = 0, 0, 0
+	k.counted = k.counted.with(b)
 }
 
 // end ends the present period at a slot. The next one goes on with its count if sameLoss is set.

@@ -183,7 +183,10 @@ func (t *Tracker) publish() *Account {
 				a.Courses = append(a.Courses, k.publish())
 			}
 		}
-		a.Lines = append(a.Lines, linesOf(a.Courses[first:])...)
+		for _, line := range linesOf(a.Courses[first:]) {
+			line.Loss = line.presentLoss(l.tracks)
+			a.Lines = append(a.Lines, line)
+		}
 	}
 	slices.SortStableFunc(a.Lines, worseFirst)
 
