@@ -12,12 +12,13 @@ import (
 // A slow fault shows on each of its paths only now and then, and one that Corosync tolerates fails no link. So the map takes
 // its place and its figure from its incident, as the headline does.
 
-// readSlowFaults marks all paths of the slow faults as failing.
+// readSlowFaults marks all paths of the slow faults as failing, and those of a line that has no incident yet.
 func (s *linkStates) readSlowFaults() {
 	for a := range s.Nodes {
 		for b := range a {
 			for l := range s.Links {
-				if p := (pair{a, b}); s.at(p, l) == works && s.slowFaultOf(p, l) != nil {
+				p, line := pair{a, b}, s.Path(a, b, l).Line
+				if s.at(p, l) == works && (s.slowFaultOf(p, l) != nil || line != nil && showsFault(line, s.r.At)) {
 					s.set(p, l, failing)
 				}
 			}

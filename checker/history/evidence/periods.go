@@ -8,7 +8,13 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
+
+// A delayed period that is shorter than leastDelayed is only the step from one period to the next.
+const leastDelayed = 2 * time.Second
+
+func isLossy(p period.Period) bool { return p.Condition.Is(period.Lossy) }
 
 // followPeriods takes the periods of a pair from the account. It keeps the earlier ones that the account no longer has.
 func (s Source) followPeriods(p *Pair, until time.Time) {
@@ -23,7 +29,10 @@ func (s Source) followPeriods(p *Pair, until time.Time) {
 		if course.A != p.From.Node.ID {
 			x.Out, x.Back = x.Back, x.Out
 		}
-		if x.From, x.To, x.Since = p.own(x.From), p.own(x.To), p.own(x.Since); x.Condition != period.Down {
+		if x.From, x.To, x.Since = p.own(x.From), p.own(x.To), p.own(x.Since); x.Condition == period.Down {
+			continue
+		}
+		if isLossy(x) || x.Length() >= leastDelayed {
 			all = append(all, x)
 		}
 	}
@@ -70,6 +79,21 @@ func (f *Figures) Loss() (out, back float64, varies bool) {
 	whole := period.Count{Lost: uint64(f.Out.Scattered() + f.Back.Scattered()), Sent: uint64(f.Out.Sent - f.Out.InOutages + f.Back.Sent - f.Back.InOutages)}
 
 	return worst.Out.Ratio(), worst.Back.Ratio(), whole.Differs(period.Count{Lost: worst.Out.Lost + worst.Back.Lost, Sent: worst.Out.Sent + worst.Back.Sent})
+}
+
+// lossSpan returns the time of the lossy periods and the outages. The fault may have begun with a delay, and may end with one.
+func (f *Figures) lossSpan() (from, to time.Time) {
+	lossy := slices.DeleteFunc(slices.Clone(f.Periods), func(p period.Period) bool { return !isLossy(p) })
+	if len(lossy) == 0 {
+		return f.From, f.To
+	}
+
+	from, to = lossy[0].From, lossy[len(lossy)-1].To
+	for _, s := range f.Stops {
+		from, to = instants.Earlier(from, s.From), instants.Later(to, s.To)
+	}
+
+	return instants.Later(from, f.From), instants.Earlier(to, f.To)
 }
 
 // tripSentence names the round trips of the slowest period. It is empty if none was delayed.

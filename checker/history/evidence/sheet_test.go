@@ -227,3 +227,17 @@ func TestDeadSpareIsNotTheLossyLine(t *testing.T) {
 		}
 	}
 }
+
+// A line jitters for a minute before it loses packets. The sheet must not date the loss from the jitter.
+func TestLossAfterJitter(t *testing.T) {
+	at := func(seconds int) time.Time { return begin.Add(time.Duration(seconds) * time.Second) }
+	f := Figures{From: at(0), To: at(200), Periods: []period.Period{
+		{Condition: period.Delayed, From: at(0), To: at(60)},
+		{Condition: period.Lossy | period.Delayed, From: at(60), To: at(150)},
+		{Condition: period.Delayed, From: at(150), To: at(200)},
+	}}
+
+	if from, to := f.lossSpan(); !from.Equal(at(60)) || !to.Equal(at(150)) {
+		t.Errorf("packets were lost from %v to %v", from, to)
+	}
+}

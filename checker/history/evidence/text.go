@@ -48,7 +48,7 @@ func (s *Report) Headline() string {
 		return fmt.Sprintf("The path between %s and %s dropped UDP packets with more than %d bytes of data.", a, b, p.Large.Passes)
 	case cause == incident.Flows && p.Flows != nil:
 		return fmt.Sprintf("The path from %s to %s lost packets from %d of %d source ports.", a, b, p.Flows.Faulty, p.Flows.Of)
-	case cause.IsLocal() || cause == incident.Delay && len(f.Stops) == 0:
+	case cause.IsLocal() || cause == incident.Delay && len(f.Stops) == 0 && !slices.ContainsFunc(f.Periods, isLossy):
 		return Title(s.Incident) + "."
 	}
 
@@ -136,7 +136,7 @@ func (s *Report) Lead() string {
 		return "No packets of this period are recorded yet."
 	}
 
-	when := Period(f.From, f.To)
+	when, lost := Period(f.From, f.To), Period(f.lossSpan())
 	var sentences []string
 	oneWay := f.Out.Lossy() != f.Back.Lossy()
 	switch {
@@ -145,11 +145,11 @@ func (s *Report) Lead() string {
 	case f.Out.Lost+f.Back.Lost == 0:
 		sentences = append(sentences, fmt.Sprintf("No small packet was lost %s UTC.", when))
 	case oneWay && len(f.Stops) > 0:
-		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", when))
+		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", lost))
 	case oneWay:
-		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, in this direction only.", when))
+		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, in this direction only.", lost))
 	default:
-		sentences = append(sentences, fmt.Sprintf("Packets were lost %s UTC.", when))
+		sentences = append(sentences, fmt.Sprintf("Packets were lost %s UTC.", lost))
 	}
 
 	if len(f.Stops) > 0 && p.lossClause(&f) != "" {

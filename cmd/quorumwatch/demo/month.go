@@ -133,6 +133,8 @@ func (d *Demo) addPoints(h *history.History, n corosync.Node, at time.Time, leng
 
 		sent := uint64(length / probe.DefaultInterval)
 		w := stats.Window{Covered: length, WorstGap: delay, Counters: stats.Counters{Sent: sent, Received: sent}}
-		h.Add(history.Series{Peer: peer.ID}, history.NewPath(at, w, trips))
+		point := history.NewPath(at, w, trips)
+		point.SetPeriods(nil)
+		h.Add(history.Series{Peer: peer.ID}, point)
 	}
 }

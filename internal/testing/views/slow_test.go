@@ -102,3 +102,18 @@ func TestFaultTooNewToTell(t *testing.T) {
 		t.Errorf("the banner is %q", h.Line())
 	}
 }
+
+// TestLineWithoutIncident: the map marks a line whose round trips grow, while the cluster is still Safe.
+func TestLineWithoutIncident(t *testing.T) {
+	const ms = checker.Seconds(time.Millisecond)
+
+	r := checkertest.Cluster{Nodes: 2, Sites: 2, Links: 2}.Report(time.Now(), checkertest.Healthy)
+	r.Lines = []period.Line{{
+		Directions: []period.Direction{{From: 1, To: 2}, {From: 2, To: 1}}, Condition: period.Delayed, From: r.At.Add(-time.Minute), Growing: true,
+		RoundTrip: period.Trips{Usual: 2 * ms, Typical: 100 * ms, High: 162 * ms},
+	}}
+
+	if wires := view.NewMap(r).Lines[0].Wires; !wires[0].Faulty() || wires[0].State != "delays by up to 160 ms" || wires[1].Faulty() {
+		t.Errorf("the map has %+v", wires)
+	}
+}
