@@ -646,9 +646,7 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 			}
 			e.Thread = cmp.Or(n.Thread, e.Thread)
 			e.HandedOver = n.HandedOver
-			if e.Phase = incident.Phase(n.Phase); n.Clear { // Release 0.6 has only that.
-				e.Phase = incident.PhaseRecovered
-			}
+			e.Phase = incident.Phase(n.Phase)
 			e.Lingers = false
 			e.learned = now
 			e.Severity, e.Over, e.By, e.Stamp, e.At = min(checker.Severity(n.Severity), checker.Critical), n.Over, n.By, n.Stamp, p.At.Add(-n.Ago)
@@ -676,7 +674,7 @@ func (l *ledger) notices(now time.Time) []mesh.Notice {
 		n := mesh.Notice{
 			Receiver: l.id, Incident: name, Severity: uint8(e.Severity), Over: e.Over, Stands: l.open[name],
 			By: e.By, Stamp: e.Stamp, Ago: now.Sub(e.At), HandedOver: e.HandedOver,
-			Phase: uint8(e.Phase), Clear: e.Phase == incident.PhaseRecovered && !e.Over,
+			Phase: uint8(e.Phase),
 		}
 		if !e.Over {
 			n.Thread = e.Thread

@@ -201,8 +201,6 @@ func CauseOf(number uint8) Cause {
 	return Cause(number)
 }
 
-// causeNames cannot grow, because released commands and hubs refuse a report with any other word. A finer cause is a
-// Kind.
 var causeNames = []string{
 	"unknown", "knet", "cut", "loss", "delay", "mtu", "flows", "stall", "interface", "corosync", "watchdog",
 	"device-unreachable", "device-loss", "device-stopped", "device-refused", "device-heuristics", "no-spare-vote",

@@ -105,8 +105,6 @@ func (h Headline) Brief() (state checker.Safety, why string) {
 		return checker.SafetyUnknown, "hosts without Corosync: " + joinClauses(h.reason)
 	case h.State == checker.NotSafe:
 		return h.State, joinClauses(append([]string{h.reason}, h.details...)...)
-	case r.Standing == nil && r.Quorum.Known && r.Corosync.Fresh:
-		return h.State, joinClauses("it has quorum; its agent is too old to judge more", fault)
 	case h.State == checker.Safe:
 		return h.State, joinClauses(h.reason, fault)
 	}

@@ -77,7 +77,7 @@ func (r *record) beforeFence(ctx context.Context, q *question, in whatif.Input, 
 	when := fmt.Sprintf("%s was fenced at %s UTC", fence.Name, fence.At.UTC().Format(time.DateTime))
 
 	stored, err := r.asked.StoredTrace(ctx, fence.At)
-	if err != nil || stored.Start.After(fence.At) { // An earlier release answers with its last hour.
+	if err != nil {
 		now.Notes = append(now.Notes, when+", but this agent has no record from before that; try another node")
 		return now, nil
 	}

@@ -206,11 +206,6 @@ var flagValues = map[string]string{
 
 // flagError converts an error of the flag parser to a usage error.
 func flagError(cmd *cobra.Command, err error) error {
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && cmd.Flag("set") != nil {
-		if name := unknown.GetSpecifiedName(); removedFlags[name] != "" {
-			return removedFlag(name)
-		}
-	}
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		if f := invalid.GetFlag(); flagValues[f.Value.Type()] != "" {
 			err = fmt.Errorf("--%s: invalid value %q (want %s)", f.Name, invalid.GetValue(), flagValues[f.Value.Type()])

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -53,11 +54,7 @@ different phases.`,
 			return nil, err
 		}
 		for _, text := range compare {
-			set, err := comparedSettings(text)
-			if err != nil {
-				return nil, err
-			}
-			in.Changes = append(in.Changes, whatif.Changes{Set: set})
+			in.Changes = append(in.Changes, whatif.Changes{Set: strings.Split(text, ",")})
 		}
 		in.Runs = passes
 		in.WithoutOutages = withoutOutages

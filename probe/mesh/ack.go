@@ -13,7 +13,7 @@ import (
 // or because the fault got worse, stays for a week: nodes that have missed that would bring it back.
 //
 // Bulletins do not carry the Scope of an entry. Each node notes what it sees when it learns the entry, and the first one
-// that sees more withdraws it. Agents of 0.6 know no Scope, and follow that withdrawal like any other.
+// that sees more withdraws it.
 
 // Ack is the acknowledgement of one fault.
 type Ack struct {
@@ -188,7 +188,7 @@ func (l Acks) Follow(now time.Time, faults AckFaults) Acks {
 			worse = append(worse, e.Key)
 		default:
 			e.missed = time.Time{}
-			if e.Scope == nil { // An agent of 0.6 has stored it, or this one had just started.
+			if e.Scope == nil { // Release 0.6 has stored it, or this agent had just started.
 				e.Scope = is.Scope
 			}
 		}

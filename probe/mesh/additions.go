@@ -53,7 +53,6 @@ type Notice struct {
 	Ago      time.Duration // since it was sent
 
 	HandedOver bool   // nobody has confirmed its delivery
-	Clear      bool   // it said that the danger is over
 	Phase      uint8  // of the outage that it was about, at most 7; 0: none
 	Thread     string // identifies the first notification at the receiver; left out if it does not fit
 }
@@ -205,7 +204,7 @@ func (n Notice) encode() []byte {
 	if len(n.Incident) > maxKey {
 		return nil
 	}
-	r := binary.BigEndian.AppendUint32([]byte{flags(n.Over, n.Stands, n.Trying, n.HandedOver, n.Clear) | n.Phase<<5, n.Severity}, n.Receiver)
+	r := binary.BigEndian.AppendUint32([]byte{flags(n.Over, n.Stands, n.Trying, n.HandedOver) | n.Phase<<5, n.Severity}, n.Receiver)
 	r = binary.BigEndian.AppendUint32(r, n.Stamp)
 	r = binary.BigEndian.AppendUint16(r, pack(n.Ago))
 	return append(binary.AppendUvarint(r, uint64(n.By)), n.Incident...)
@@ -348,7 +347,7 @@ func (d *decoder) incident() Incident {
 func (d *decoder) notice() Notice {
 	set := d.byte()
 	n := Notice{
-		Over: set&1 != 0, Stands: set&2 != 0, Trying: set&4 != 0, HandedOver: set&8 != 0, Clear: set&16 != 0, Phase: set >> 5,
+		Over: set&1 != 0, Stands: set&2 != 0, Trying: set&4 != 0, HandedOver: set&8 != 0, Phase: set >> 5,
 		Severity: d.byte(),
 		Receiver: d.uint32(), Stamp: d.uint32(), Ago: unpack(d.uint16()), By: uint32(d.uvarint(math.MaxUint32)),
 	}

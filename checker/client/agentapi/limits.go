@@ -1,6 +1,8 @@
 package agentapi
 
 import (
+	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 )
@@ -36,77 +38,43 @@ var errTooLarge = errors.New("the answer is too large")
 // checkCounts refuses a JSON text whose lists and objects would take too much memory. It leaves the syntax to package json,
 // which checks all of it before it stores anything.
 func checkCounts(text []byte, most counts) error {
-	// level is an open list or object.
-	type level struct {
-		isList       bool
-		length, room int
-	}
+	d := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
-	var open []level
 	var total counts
-	var lastString []byte
+	var inMesh bool
+	for {
+		depth := d.StackDepth()
+		within, length := d.StackIndex(depth)
+		token, err := d.ReadToken()
+		if err != nil {
+			return nil
+		}
 
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; c {
-		case '"':
-			end := endOfString(text, i)
-			lastString = text[i+1 : end]
-			i = end
+		room := int64(maxList)
+		switch {
+		case token.Kind() == jsontext.KindEndArray, token.Kind() == jsontext.KindEndObject:
 			continue
-
-		case '[', '{':
-			next := level{isList: c == '[', room: maxList}
-			if len(open) == 1 && string(lastString) == "mesh" {
-				next.room = maxMesh
+		case within == jsontext.KindBeginArray:
+			if total.entries++; depth == 2 && inMesh {
+				room = maxMesh
 			}
-			open = append(open, next)
-
-		case ']', '}':
-			open = open[:max(len(open)-1, 0)]
-			continue
-
-		case ',':
+		case within == jsontext.KindBeginObject && length%2 == 0: // Its length counts names and values.
+			if total.fields, length = total.fields+1, length/2; depth == 1 {
+				inMesh = token.String() == "mesh"
+			}
 		default:
-			continue
-		}
-		if len(open) == 0 {
-			continue
-		}
-
-		// An entry or a field may begin here.
-		inner := &open[len(open)-1]
-		inner.length++
-		if inner.isList {
-			total.entries++
-		} else {
-			total.fields++
+			length = 0
 		}
 
 		switch {
-		case len(open) > maxDepth:
+		case d.StackDepth() > maxDepth:
 			return fmt.Errorf("%w: it has more than %d levels", errTooLarge, maxDepth)
-		case inner.length > inner.room:
-			return fmt.Errorf("%w: a list has more than %d entries", errTooLarge, inner.room)
+		case length >= room:
+			return fmt.Errorf("%w: a list has more than %d entries", errTooLarge, room)
 		case total.entries > most.entries:
 			return fmt.Errorf("%w: its lists have more than %d entries", errTooLarge, most.entries)
 		case total.fields > most.fields:
 			return fmt.Errorf("%w: it has more than %d fields", errTooLarge, most.fields)
 		}
 	}
-
-	return nil
-}
-
-// endOfString returns the index of the quote that closes the one at start, or the length of the text if there is none.
-func endOfString(text []byte, start int) int {
-	for i := start + 1; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case '"':
-			return i
-		}
-	}
-
-	return len(text)
 }
