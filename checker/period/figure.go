@@ -9,16 +9,18 @@ import (
 )
 
 // A loss that rises slowly has no moment at which it changes, so each agent ends its periods at other times. The figure of a line
-// must not depend on that. It stays within a factor of figureWithin of the newest recentLost lost packets, and of at least recentFor.
+// must not depend on that. It stays within a factor of figureWithin of the recent loss, which is that of at least recentFor.
 const (
 	figureWithin = 1.1
-	recentLost   = 100
 	recentFor    = 30 * time.Second
 )
 
+// recentLost returns how many lost packets the recent loss has. With more it is steadier, and with fewer more up to date.
+func (l *Line) recentLost() uint64 { return min(max(l.Loss.Lost/4, EnoughLost), 4*EnoughLost) }
+
 // presentLoss returns the Loss of a line, without as much of its beginning as would take it away from the recent one.
 func (l *Line) presentLoss(tracks []*track) Count {
-	if l.Loss.Lost <= recentLost || l.Loss.Over.Duration() <= recentFor {
+	if l.Loss.Lost <= l.recentLost() || l.Loss.Over.Duration() <= recentFor {
 		return l.Loss
 	}
 
@@ -46,7 +48,7 @@ func (l *Line) presentLoss(tracks []*track) Count {
 		}
 
 		c := Count{uint64(math.Round(lost)), uint64(math.Round(sent)), format.Seconds(time.Duration(newest.next-border) * newest.clock.slot)}
-		if recent.Lost == 0 && c.Lost >= recentLost && c.Over.Duration() >= recentFor {
+		if recent.Lost == 0 && c.Lost >= l.recentLost() && c.Over.Duration() >= recentFor {
 			recent = c
 		}
 		if recent.Lost > 0 && isNear(c) {

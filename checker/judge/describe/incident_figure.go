@@ -11,6 +11,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
+// Beside a delay, a few lost packets are no figure if they are less than faintLoss.
+const faintLoss = 0.001
+
 // followFigure updates the numbers that are shown for an incident. Its loss is that of the worst line that its words include.
 func followFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
 	var line period.Line
@@ -20,7 +23,7 @@ func followFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
 	countProbes(f, i, line.Loss)
 
 	present := incident.Figure{At: f.Now, Wait: i.Queue.Wait, Loss: line.Loss}
-	if !line.Known() && line.Loss.Lost > 0 {
+	if strays := i.Cause == incident.Delay && line.Loss.Lost < period.EnoughLost && line.Loss.Ratio() < faintLoss; strays || !line.Known() {
 		present.Loss = period.Count{}
 	}
 	if hasFigure(i) {
