@@ -71,12 +71,18 @@ func SourceOf(c Cluster, record *trace.Trace) Source {
 }
 
 // Past returns the whole record of some paths, with all their periods.
-func (from Source) Past(paths []trace.Path) *Sample {
+func (from Source) Past(paths []trace.Path) *Sample { return from.Since(paths, from.Record.Start) }
+
+// Since returns the record of some paths from a time on, with all their periods.
+func (from Source) Since(paths []trace.Path, begin time.Time) *Sample {
 	first, _ := from.Record.Span()
+	first = max(first, from.slotOf(begin))
 
 	return from.cut(paths, func(p trace.Path, c *period.Course) (parts []part) {
 		for loss := range c.Losses {
-			parts = append(parts, part{max(from.slotOf(loss.From), first), packetsOf(p, &loss)})
+			if parts = append(parts, part{max(from.slotOf(loss.From), first), packetsOf(p, &loss)}); from.slotOf(loss.From) <= first {
+				break
+			}
 		}
 		slices.Reverse(parts)
 

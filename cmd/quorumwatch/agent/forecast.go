@@ -11,9 +11,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
 // forecasts predicts how often the ring will lose its token if the paths stay as they are.
@@ -33,7 +35,7 @@ type forecasts struct {
 type madeForecast struct {
 	checker.Forecast
 	cluster  model.Cluster
-	hadLines bool // Some paths lost or delayed packets.
+	hadFault bool // Some paths lost or delayed packets, or did so again and again.
 }
 
 // forJudge returns the newest forecast, or nil. One that is outdated has no figures. If the loss analysis has judged a line, the
@@ -68,7 +70,18 @@ func (f *forecasts) outdated() bool {
 		return false
 	}
 
-	return running != nil && !sameTimers(running, &made.cluster) || made.hadLines && len(rep.Lines) == 0
+	return running != nil && !sameTimers(running, &made.cluster) || made.hadFault && len(rep.Lines) == 0 && recursSince(rep).IsZero()
+}
+
+// recursSince returns when the oldest fault began that keeps coming back. It is zero if there is none.
+func recursSince(rep *checker.Report) (first time.Time) {
+	for _, i := range faultsOf(rep) {
+		if r := i.Verdict.Occurrences(); i.Cause.IsLossOrDelay() && r.Count >= policy.Recurs && i.Verdict.ActiveLevel > policy.Noted {
+			first = instants.Earlier(cmp.Or(first, r.First), r.First)
+		}
+	}
+
+	return first
 }
 
 func sameTimers(a, b *model.Cluster) bool {
@@ -121,8 +134,14 @@ func (f *forecasts) step(ctx context.Context) time.Duration {
 		return ctx.Err() == nil && rounds < forecastMaxRounds && (spent < forecastWork || rounds < forecastMinRounds)
 	}
 
+	// A fault that keeps coming back is a part of the present, also in its pauses.
+	sample, recurs := source.Present(c.Paths(), time.Hour, writes.Window/2), recursSince(rep)
+	if !recurs.IsZero() {
+		sample = source.Since(c.Paths(), recurs)
+	}
+
 	// With one seed, the figures change only if the network does.
-	out := forecast.Predict(c, source.Present(c.Paths(), time.Hour, writes.Window/2), rand.New(rand.NewPCG(1, 1)), more)
+	out := forecast.Predict(c, sample, rand.New(rand.NewPCG(1, 1)), more)
 	if ctx.Err() != nil {
 		return forecastSoon
 	}
@@ -130,7 +149,7 @@ func (f *forecasts) step(ctx context.Context) time.Duration {
 		out = out.Changing()
 	}
 	out.At = time.Now()
-	f.newest.Store(&madeForecast{Forecast: out, cluster: c, hadLines: len(source.Periods.Lines) > 0})
+	f.newest.Store(&madeForecast{Forecast: out, cluster: c, hadFault: len(source.Periods.Lines) > 0 || !recurs.IsZero()})
 	if !out.Enough {
 		return forecastSoon
 	}
