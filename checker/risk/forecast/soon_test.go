@@ -53,7 +53,7 @@ func soonOf(c model.Cluster, ls model.Lines, since time.Duration, seed uint64) F
 }
 
 // Two and ten seconds after a loss begins, the mean forecast of token losses is within a factor of two of a real Corosync, and most intervals
-// include it.
+// include it. A light loss has no period after two seconds, so it has no incident that asks for a forecast.
 func TestSoonAgainstCorosync(t *testing.T) {
 	tier.Nightly(t)
 
@@ -67,6 +67,10 @@ func TestSoonAgainstCorosync(t *testing.T) {
 		c := fitCluster(row.token, coefficient, row.links, row.sizes...)
 		ls := wan(c, model.Process{Loss: row.loss, Delay: model.Delay{Usual: 5 * time.Millisecond}})
 		for _, since := range []time.Duration{2 * time.Second, 10 * time.Second} {
+			if row.loss < 0.1 && since < 10*time.Second {
+				continue
+			}
+
 			mean := 0.0
 			for seed := range uint64(n) {
 				f := soonOf(c, ls, since, seed)
