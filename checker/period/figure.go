@@ -20,14 +20,16 @@ func (l *Line) recentLost() uint64 { return min(max(l.Loss.Lost/4, EnoughLost), 
 
 // presentLoss returns the Loss of a line, without as much of its beginning as would take it away from the recent one.
 func (l *Line) presentLoss(tracks []*track) Count {
-	if l.Loss.Lost <= l.recentLost() || l.Loss.Over.Duration() <= recentFor {
+	if l.Loss.Lost <= l.recentLost() {
 		return l.Loss
 	}
 
 	tracks = slices.DeleteFunc(slices.Clone(tracks), func(k *track) bool { return !l.Has(k.Path) })
 	newest := slices.MaxFunc(tracks, func(a, b *track) int { return a.next - b.next })
 	walks, counts := make([]walk, len(tracks)), make([][2]bool, len(tracks))
+	least := recentFor
 	for n, k := range tracks {
+		least = min(least, k.published.Present.Loss().Over.Duration()) // One path may have missed the change of the others.
 		walks[n], counts[n] = walk{blocks: k.counted}, [2]bool{l.LossOf(k.A, k.B) > 0, l.LossOf(k.B, k.A) > 0}
 	}
 
@@ -48,7 +50,7 @@ func (l *Line) presentLoss(tracks []*track) Count {
 		}
 
 		c := Count{uint64(math.Round(lost)), uint64(math.Round(sent)), format.Seconds(time.Duration(newest.next-border) * newest.clock.slot)}
-		if recent.Lost == 0 && c.Lost >= l.recentLost() && c.Over.Duration() >= recentFor {
+		if recent.Lost == 0 && c.Lost >= l.recentLost() && c.Over.Duration() >= least {
 			recent = c
 		}
 		if recent.Lost > 0 && isNear(c) {
