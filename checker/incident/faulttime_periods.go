@@ -59,7 +59,9 @@ func (i *Incident) courses(account *period.Account) (all []*period.Course) {
 func (i *Incident) Joins(p Path) bool {
 	named := func(node uint32) bool { return slices.Contains(i.Ends, node) || slices.Contains(i.Across, node) }
 
-	return i.Place.Concerns(p) && (len(i.Ends) == 0 || len(i.Across) == 0 || named(p.A) && named(p.B))
+	namesNone := len(i.Ends) == 0 || len(i.Across) == 0
+
+	return i.Place.Concerns(p) && (namesNone || named(p.A) && named(p.B))
 }
 
 // timesOfQueue returns the time of the periods in which packets have waited for a good part of the longest wait.

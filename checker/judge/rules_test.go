@@ -131,7 +131,7 @@ func networkRules() []ruleTest {
 		{name: "one percent on the only link", setup: one, want: []string{"path-loss:b1/link0 warning"}, title: "1.1 % of its packets"},
 		{name: "one percent beside a healthy link", links: 2, setup: losing(every(90, 1), 0), want: []string{"path-loss:b1/link0 info", "!path-loss:b1/link1"}},
 		{name: "a little loss", setup: losing(every(400, 1)), want: []string{"path-loss:b1/link0 info"}},
-		{name: "a single lost probe is no finding", setup: losing(every(1200, 1)), want: []string{"!path-loss:b1/link0"}},
+		{name: "a single lost probe raises no finding", setup: losing(every(1200, 1)), want: []string{"!path-loss:b1/link0"}},
 		{name: "one run of losses is an outage, not loss", setup: losing(every(1200, 20)), want: []string{"!path-loss:b1/link0"}},
 		{name: "several long runs are loss", setup: losing(every(50, 6)), want: []string{"path-loss:b1/link0 warning"}},
 		{name: "several cuts are no loss", setup: losing(every(400, 120)), want: []string{"!path-loss:b1/link0"}},

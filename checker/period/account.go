@@ -35,7 +35,7 @@ type Course struct {
 	Past    []Period
 	Present Period
 
-	// Outages are the periods that are Down, the oldest first. IsDown says that the last one has not ended.
+	// Outages are the periods that are Down, the oldest first. IsDown is true if the last one has not ended.
 	Outages []Period
 	IsDown  bool
 

@@ -57,7 +57,7 @@ func endChangedLoss(group []*track, c clumps) {
 		before := whole
 		before.add(&after, -1)
 
-		// One burst on all paths is no rise.
+		// One burst on all paths does not count as a rise.
 		rises := after.rate() > lossChangesBy*before.rate() && after.events() >= FewLost*float64(len(group))
 		if !rises && before.rate() <= lossChangesBy*after.rate() {
 			continue

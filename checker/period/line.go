@@ -26,7 +26,7 @@ type Line struct {
 	// RoundTrip is that of the slowest path.
 	RoundTrip Trips `json:"round_trip,omitzero"`
 
-	// Growing says that one of its paths has lately become Worse.
+	// Growing is true if one of its paths has lately become Worse.
 	Growing bool `json:"growing,omitempty"`
 }
 

@@ -6,7 +6,7 @@
 //	account.Lines                         // the paths that do the same, with one figure
 //
 // A period ends when the loss or the round trips have changed by more than chance explains (change.go). A time without probes
-// neither ends a period nor begins one. An outage is no loss: it is a period of its own, which lies within the one that it
+// neither ends a period nor begins one. An outage does not count as loss: it is a period of its own, which lies within the one that it
 // interrupts (read.go). DESIGN.md has the limits and the measurements.
 package period
 
@@ -19,7 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// Condition says what a path does to packets. Lossy and Delayed combine.
+// Condition is what a path does to packets. Lossy and Delayed combine.
 type Condition uint8
 
 // The conditions.
@@ -63,7 +63,7 @@ type Period struct {
 
 	RoundTrip Trips `json:"round_trip,omitzero"`
 
-	// Worse says that the path had a fault before, and that this has clearly grown.
+	// Worse is true if the path had a fault before, and that fault has clearly grown.
 	Worse bool `json:"worse,omitempty"`
 }
 

@@ -125,11 +125,11 @@ func TestKnownPeriods(t *testing.T) {
 		phases []phase
 		want   []want
 	}{
-		"a cut is no loss":         {[]phase{sound, {lasts: 20 * s, down: true}, {lasts: 3 * s}}, []want{{period.Down, 60 * s, 1, false}}},
+		"a cut is not loss":        {[]phase{sound, {lasts: 20 * s, down: true}, {lasts: 3 * s}}, []want{{period.Down, 60 * s, 1, false}}},
 		"nor is a gap":             {[]phase{sound, {lasts: 400 * time.Millisecond, down: true}, sound}, []want{{period.Down, 60 * s, 1, false}}},
 		"nor a cut of one way":     {[]phase{sound, {lasts: 9 * s, down: true, oneWay: true}, sound}, []want{{period.Down, 60 * s, 1, false}}},
 		"nor a time of no probes":  {[]phase{sound, {lasts: 90 * s, blank: true}, sound}, nil},
-		"a stall is no period":     {[]phase{sound, {lasts: s, delay: 700 * time.Millisecond}, sound}, nil},
+		"a stall is ignored":       {[]phase{sound, {lasts: s, delay: 700 * time.Millisecond}, sound}, nil},
 		"a long line is not late":  {[]phase{{lasts: 120 * s, delay: 40 * time.Millisecond}}, nil},
 		"heavy loss is not a cut":  {[]phase{sound, {lasts: 60 * s, loss: 0.3}}, []want{{period.Lossy, 60 * s, 0.3, false}}},
 		"jitter begins and ends":   {[]phase{sound, {lasts: 30 * s, jitter: 70 * time.Millisecond}, {lasts: 8 * s}}, []want{{period.Delayed, 60 * s, 0, false}}},

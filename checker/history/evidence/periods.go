@@ -69,7 +69,7 @@ func (p *Pair) periodsIn(from, to time.Time) []period.Period {
 }
 
 // Loss returns the share of the packets that each direction has lost in the worst period. Without one it is that of the whole time,
-// outside of outages. varies says that other periods have clearly lost less.
+// outside of outages. varies is true if other periods have clearly lost less.
 func (f *Figures) Loss() (out, back float64, varies bool) {
 	worst, found := period.Worst(f.Periods)
 	if !found {

@@ -243,7 +243,7 @@ func blamePort(s incident.Symptom, v *checker.PeerView) incident.Symptom {
 }
 
 // troubleSymptom returns the symptom for a peer's finding about one of its paths, given that of the path itself. Without an agent at the
-// other end, the path has no answers, and that is no gap.
+// other end, the path has no answers, and that does not count as a gap.
 func troubleSymptom(t mesh.Trouble, ofPath incident.Symptom, p *mesh.Path) incident.Symptom {
 	s := incident.Symptom{Cause: incident.CauseOf(t.Cause), Severity: checker.Warning, Path: ofPath.Path}
 	if p.State != mesh.Unknown || s.Cause != incident.Loss {

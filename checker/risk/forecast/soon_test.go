@@ -139,7 +139,7 @@ func TestSoonKinds(t *testing.T) {
 		least, most time.Duration // of the time to the next token loss; zero: none is expected
 	}{
 		{"nothing", 1, both, model.Process{}, 0, 0},
-		{"a cut is no property of a line", 1, both, model.Process{Loss: 1}, 0, 0},
+		{"a cut is left out", 1, both, model.Process{Loss: 1}, 0, 0},
 		{"one of two links is dead", 2, link0, model.Process{Loss: 1}, 0, 0},
 		{"one of two links loses 60 %, and flaps", 2, link0, model.Process{Loss: 0.6}, 30 * time.Second, 5 * time.Minute},
 		{"60 %", 1, both, model.Process{Loss: 0.6}, 3 * time.Second, 5 * time.Second},

@@ -15,7 +15,7 @@ import (
 
 // Sample is some periods of all paths, as a network on which a ring can run for any time. Each path repeats its part of the
 // record. Gaps and delays come as they were recorded, so what hit several paths together still does. Single packets are lost
-// at random, at the rate of their period. A cut is left out, because it is no property of a line, and so is a gap that does not recur.
+// at random, at the rate of their period. The sample leaves out cuts, and gaps that do not recur.
 type Sample struct {
 	slot  time.Duration
 	paths map[trace.Path]*SampledPath
@@ -29,7 +29,7 @@ type SampledPath struct {
 	// Known is the share of its probes whose fate is known. It is 0 if the path is assumed to be like another one.
 	Known float64
 
-	// Loss is the mean share that it loses outside of gaps. That rests on so many Lost packets.
+	// Loss is the mean share that it loses outside of gaps. Lost is the number of packets behind that figure.
 	Loss float64
 	Lost uint64
 

@@ -120,7 +120,7 @@ func (c *cutter) inBurst(slot int) bool {
 	return chance < rare
 }
 
-// outage is a period in which a path was down. If it is no gap, its packets count as unknown.
+// outage is a period in which a path was down. Unless it is a gap, its packets count as unknown.
 type outage struct {
 	from, until int
 	isGap       bool
@@ -163,6 +163,7 @@ func (c *cutter) sample(p trace.Path, parts []part) *SampledPath {
 			outages = outages[1:]
 		}
 
+		longRun := v.Len() >= gapRun && v.Until < c.end
 		gap := false
 		switch down := len(outages) > 0 && outages[0].from < v.Until; {
 		case v.State == trace.Arrived:
@@ -174,7 +175,7 @@ func (c *cutter) sample(p trace.Path, parts []part) *SampledPath {
 			}
 		case down:
 			gap = outages[0].isGap
-		case v.State == trace.Lost && (v.Len() >= gapRun && v.Until < c.end || c.inBurst(v.From) || c.inBurst(v.Until-1)):
+		case v.State == trace.Lost && (longRun || c.inBurst(v.From) || c.inBurst(v.Until-1)):
 			gap, inBursts = true, inBursts+v.Len()
 		case v.State == trace.Lost:
 			single += v.Len()

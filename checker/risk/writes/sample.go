@@ -39,7 +39,7 @@ type sample struct {
 	trouble float64
 }
 
-// sampleOf leaves out the paths that are down: such a path is no bad one.
+// sampleOf leaves out the paths that are down, because they do not count as bad ones.
 func sampleOf(c model.Cluster, link int, from model.Source) *sample {
 	s := &sample{cluster: alone(c, link)}
 	paths := slices.DeleteFunc(s.cluster.Paths(), func(p trace.Path) bool {

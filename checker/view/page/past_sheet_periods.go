@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// An A4 sheet has room for so many periods.
+// maxPeriods is the number of periods that fit on an A4 sheet.
 const maxPeriods = 5
 
 // periodRow is a lossy or delayed period in the table.

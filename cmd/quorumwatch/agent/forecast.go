@@ -70,7 +70,10 @@ func (f *forecasts) outdated() bool {
 		return false
 	}
 
-	return running != nil && !sameTimers(running, &made.cluster) || made.hadFault && len(rep.Lines) == 0 && recursSince(rep).IsZero()
+	retuned := running != nil && !sameTimers(running, &made.cluster)
+	repaired := made.hadFault && len(rep.Lines) == 0 && recursSince(rep).IsZero()
+
+	return retuned || repaired
 }
 
 // recursSince returns when the oldest fault began that keeps coming back. It is zero if there is none.

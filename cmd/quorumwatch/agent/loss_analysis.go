@@ -94,7 +94,8 @@ func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
 	}
 
 	linesFrom := lastChange(rep.Periods)
-	lossChanged := !linesFrom.Equal(s.linesFrom) && (now.Sub(s.hurried) >= incident.FigureStays || latest != nil && latest.Line.Judged() && !latest.Line.Uneven())
+	wasEven := latest != nil && latest.Line.Judged() && !latest.Line.Uneven()
+	lossChanged := !linesFrom.Equal(s.linesFrom) && (now.Sub(s.hurried) >= incident.FigureStays || wasEven)
 
 	linksChanged := s.down.follow(now, rep, s.cluster()) && latest != nil && latest.Line != nil
 	outdated := latest != nil && (s.timersChanged() || s.disagrees() || gapLacksMitigation(now, latest, rep))

@@ -119,7 +119,8 @@ func (all Incidents) Select(key string, since time.Time) Incidents {
 	newest := find(entries, Newest, time.Time{})
 
 	unwanted := func(i checker.Incident) bool {
-		named := key == "" || hasKey(&i, key) || key == Newest && i.Key == newest.Incident.Key && i.Opened.Equal(newest.opened)
+		isNewest := key == Newest && i.Key == newest.Incident.Key && i.Opened.Equal(newest.opened)
+		named := key == "" || hasKey(&i, key) || isNewest
 		return !named || !i.Ended.IsZero() && i.Ended.Before(since)
 	}
 	return Incidents{
