@@ -19,6 +19,10 @@ const (
 	// LossWithFlaps is the same if the model's knet takes the link down. Measured: it cost a token within ten minutes.
 	LossWithFlaps RoundTrips = 0.003
 
+	// LossLasts is how long a loss counts after its last lost packet. Chosen: a light one has pauses, and its period takes
+	// longer to end.
+	LossLasts = 10 * time.Second
+
 	// FullQueue is the wait from which a queue is full, as a share of the token timeout. Chosen: a fifth of the token's
 	// retransmit timer.
 	FullQueue = 0.05

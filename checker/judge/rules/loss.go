@@ -51,9 +51,6 @@ func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fi
 	return found
 }
 
-// A loss is a symptom for lostLately after its last packet. Its period may take longer to end.
-const lostLately = 10 * time.Second
-
 // lossFinding describes the present loss of a path. It is a warning if that is heavy, or if no other link to the peer works
 // and the loss is enough to disturb knet. Only a warning whose loss goes on gets a Cause, which makes it a symptom of an
 // incident. That Cause is Delay if a full queue drops the packets.
@@ -84,7 +81,7 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	if serious && onlyLink && f.Clustered && !f.OnLine(found.Path) { // A persistent fault has a forecast instead.
 		addOnlyLink(&found, peer)
 	}
-	if serious && f.Within(path.Course.LastLost, lostLately) {
+	if serious && f.Within(path.Course.LastLost, policy.LossLasts) {
 		found.Cause = incident.Loss
 		found.Loss = float64(path.Loss.InTenSeconds)
 		if path.Ten != nil {

@@ -46,7 +46,7 @@ func (f *forecasts) forJudge(analysis *incident.LossAnalysis) *checker.Forecast 
 	case made == nil:
 		return nil
 	case made.Enough && f.outdated():
-		const reason = "a fault has ended, or Corosync has other timers; a new forecast follows"
+		const reason = "the network or the timers of Corosync have changed; a new forecast follows"
 		return &checker.Forecast{At: made.At, Reason: reason, Text: reason, Wait: checker.Seconds(forecastSoon)}
 	case analysis == nil:
 		return &made.Forecast
@@ -63,7 +63,7 @@ func (f *forecasts) forJudge(analysis *incident.LossAnalysis) *checker.Forecast 
 	return new(f.shown)
 }
 
-// outdated reports whether the timers have changed since the newest forecast, or it rests on a line that is repaired.
+// outdated reports whether the timers have changed since the newest forecast, or it rests on a line that is now repaired or down.
 func (f *forecasts) outdated() bool {
 	made, running, rep := f.newest.Load(), f.cluster(), f.reports.Latest()
 	if made == nil || rep == nil {
@@ -71,9 +71,9 @@ func (f *forecasts) outdated() bool {
 	}
 
 	retuned := running != nil && !sameTimers(running, &made.cluster)
-	repaired := made.hadFault && len(rep.Lines) == 0 && recursSince(rep).IsZero()
+	lineIsGone := made.hadFault && len(rep.Lines) == 0 && recursSince(rep).IsZero()
 
-	return retuned || repaired
+	return retuned || lineIsGone
 }
 
 // recursSince returns when the oldest fault began that keeps coming back. It is zero if there is none.
