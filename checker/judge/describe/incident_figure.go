@@ -50,7 +50,8 @@ func countProbes(f *facts.Facts, i *checker.Incident, loss period.Count) {
 	switch {
 	case i.Cause != incident.Loss && !delayed || hasFigure(i):
 		i.Probes = period.Count{}
-	case loss.Lost == 0:
+	case loss.Lost == 0: // The loss has ended, and the loss analysis forgets it at once.
+		i.Probes = cmp.Or(i.Probes, i.Period.WorstLoss)
 	case !delayed:
 		i.Probes = loss
 	default:

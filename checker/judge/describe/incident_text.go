@@ -33,7 +33,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)
 	}
 
-	if i.Cause == incident.Loss && i.Period.Loss.Lost >= period.FewLost {
+	if incident.LosesPackets(i) && i.Period.Loss.Lost >= period.FewLost {
 		a.Fault.Past = wholeFault(i, a.Fault.Where).Past
 	}
 

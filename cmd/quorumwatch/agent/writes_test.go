@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -152,6 +153,37 @@ func TestBadOnlyLink(t *testing.T) {
 				w.lines(tt.lasts, jittery(tt.loss))
 				if m := w.sent("may be fenced"); m != nil != tt.pages || tt.pages && !m.Critical {
 					t.Errorf("the page is %+v", m)
+				}
+			})
+		})
+	}
+}
+
+// Loss beside some jitter has either cause by chance. After the repair its incident must still tell of the loss, and must not take
+// the runs of lost packets for delays.
+func TestRepairedLossStaysLoss(t *testing.T) {
+	tier.Nightly(t)
+
+	for _, jitter := range []time.Duration{70, 85} {
+		t.Run(fmt.Sprint(jitter*time.Millisecond), func(t *testing.T) {
+			inBadLineWorld(t, 2, nil, func(w badLineWorld) {
+				bad := simnet.Link{Loss: 0.12, Jitter: jitter * time.Millisecond}
+				w.lines(50*time.Second, bad)
+				w.lines(30*time.Second, bad, simnet.Link{Loss: 1})
+				w.lines(15 * time.Second)
+
+				for node := uint32(1); node <= 4; node++ {
+					for _, i := range w.Report(node).Incidents {
+						if text := i.Fault.Text.String(); i.Place.Link == 0 && strings.Contains(text, "packets by up to") {
+							t.Errorf("node %d says %q", node, text)
+						}
+					}
+				}
+
+				w.lines(2 * time.Minute)
+				tellsLoss := func(i checker.Incident) bool { return strings.Contains(i.Fault.Past.String(), "% of its packets") }
+				if r := w.Report(1); !slices.ContainsFunc(slices.Concat(r.Incidents, r.Past), tellsLoss) {
+					t.Error("no incident has the figure of the loss")
 				}
 			})
 		})
