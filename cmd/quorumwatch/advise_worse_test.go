@@ -28,8 +28,8 @@ func TestAdviseOnTwoLossyLinks(t *testing.T) {
 	}
 
 	p := r.Proposals[0]
-	if strings.Contains(p.Change, "priority") || !slices.Equal(p.Leaves, []string{"too bad for HA"}) {
-		t.Errorf("%s leaves %v", p.Change, p.Leaves)
+	if strings.Contains(p.Change, "priority") || len(p.Leaves) > 0 || !slices.Contains(p.Cures, "too bad for HA") {
+		t.Errorf("%s cures %v, and leaves %v", p.Change, p.Cures, p.Leaves)
 	}
 
 	_, text, _ := runCommand(t, "advise", record, "--columns", "60")
