@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -16,7 +17,8 @@ import (
 // followPaths updates the Period. The fault has not begun before the previous one at its place has ended.
 func (i *Incident) followPaths(account *period.Account, earliest time.Time) {
 	var from, to time.Time
-	switch courses := i.courses(account); {
+	courses := i.courses(account)
+	switch {
 	case HasQueue(i):
 		from, to = i.timesOfQueue(courses)
 	case HasLoss(i):
@@ -28,16 +30,25 @@ func (i *Incident) followPaths(account *period.Account, earliest time.Time) {
 
 	// Since may be the beginning of a whole record, from which the loss analysis has counted.
 	from = instants.Later(from, earliest)
-	if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.Period.From.IsZero() {
-		from = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
+	begin := from
+	if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.mayBeginLater(courses) {
+		begin = instants.Earlier(from, cmp.Or(i.Period.From, i.Since))
 	}
-	i.Period.From = from
+	i.Period.From = begin
 
 	const queueFades = 15 * time.Second // The symptoms of a queue may outlast it by that much.
-	if HasQueue(i) && i.Period.To.Sub(to) < queueFades {
+	if HasQueue(i) && i.Period.To.Sub(to) < queueFades || i.Period.To.Equal(i.ofPeriods.To) {
 		i.Period.To = to
 	}
+	i.ofPeriods = policy.Span{From: from, To: to}
 	i.seenAt(to)
+}
+
+// mayBeginLater reports whether the beginning of the fault is unknown, or comes from periods that the account still has.
+func (i *Incident) mayBeginLater(courses []*period.Course) bool {
+	forgotten := func(c *period.Course) bool { return len(c.Past) > 0 && c.Past[0].From.After(i.Period.From) }
+
+	return i.Period.From.IsZero() || i.Period.From.Equal(i.ofPeriods.From) && !slices.ContainsFunc(courses, forgotten)
 }
 
 // courses returns those of the paths between the ends of the incident.

@@ -156,6 +156,7 @@ type Incident struct {
 	unusualAt   time.Time    // when it was last given Unusual
 	pastUnusual *policy.Rise // the last one, once its paths are as usual again
 
+	ofPeriods   policy.Span   // the time that its periods last gave, which they may correct
 	stallLength time.Duration // of its newest stall
 	flowsTimed  bool          // this node knows when its faulty flows last lost a packet; a peer does not tell that
 
