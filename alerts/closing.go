@@ -1,11 +1,10 @@
 package alerts
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
@@ -13,44 +12,101 @@ import (
 // cannot see the fault. An agent that saw it only for a while closes the alert too early if the others are away. So an
 // agent that still sees the fault opens the alert again.
 
-// closing is an alert that another node has closed while its incident is open here.
-type closing struct {
-	stamp   uint32    // of the closing message
-	learned time.Time // when this node learned of it
-	first   time.Time // earliest time at which to open it again
-}
-
-// overWithin is how long after the end of an incident the message about that is sent at the latest.
-const overWithin = 30 * time.Second
-
-// aboutEarlier reports whether the message is about an incident that has ended, and not about the open one that has its key.
-func (e Entry) aboutEarlier(i *checker.Incident, name string, past []checker.Incident) bool {
-	return slices.ContainsFunc(past, func(p checker.Incident) bool {
-		if !p.HasKey(name) || p.Ended.After(i.Since.Add(seenApart)) {
-			return false
+// aboutEnded returns the ends of the alerts that the receiver has open, and no node has.
+func (l *ledger) aboutEnded(now time.Time, s Input) (all []due) {
+	for name, e := range l.Sent {
+		if e.Lingers && now.Sub(e.At) < policy.LingerFor {
+			l.open[name] = true // so that no other node sends the end either
 		}
-		return e.At.Before(i.Since) || e.Over && e.At.Sub(p.Ended) < overWithin
-	})
+		if e.Over || l.open[name] || l.openElsewhere(now, name, s.Peers) {
+			continue
+		}
+
+		a, known := ended(s.Report, name, e)
+		m := due{Notification: Notification{Status: Resolved, Reason: Over}, alert: a, name: name}
+		if e.Phase != outage.NoPhase {
+			m.Phase = outage.PhaseEnded
+		}
+		m.Unheard = e.Severity < checker.Critical && a.Worst == checker.Critical && a.Paged.After(e.At) && !a.Held && !l.covered(&a)
+
+		switch {
+		case !known:
+		case l.config.SendResolved || m.Unheard:
+			all = append(all, m)
+		default:
+			l.note(now, name, Entry{Over: true, Cause: e.Cause, Title: e.Title, Since: e.Since, By: l.node, Phase: m.Phase})
+		}
+	}
+
+	return all
 }
 
-// knownOnlyFromPeers reports whether this node knows an open alert only from the bulletins of others.
-func (e Entry) knownOnlyFromPeers() bool { return !e.Over && e.Title.IsZero() }
+// ended returns the alert of a message after its end, from the Report or else from that message. It returns false if this node
+// has not had it.
+func ended(r *checker.Report, name string, e Entry) (a checker.Alert, known bool) {
+	var own *checker.Incident
+	for k := range r.Past { // The newest comes first.
+		i := &r.Past[k]
 
-// knows reports whether this node has had the incident of an open alert.
-func knows(r *checker.Report, name string, e Entry) bool {
-	return !e.knownOnlyFromPeers() || slices.ContainsFunc(r.Past, func(i checker.Incident) bool { return i.HasKey(name) && i.Ended.After(e.At) })
+		// An earlier incident at the same place has had its own closing message.
+		if i.Ended.Before(e.Since) || e.knownOnlyFromPeers() && !i.Ended.After(e.At) {
+			continue
+		}
+		if isEntry := i.Alarm.Raised() && e.At.After(i.Since) && e.At.Before(i.Ended.Add(policy.OverWithin)); isEntry && e.ofOutage() {
+			return r.AlertOf(i), true
+		}
+		if own == nil && i.HasKey(name) {
+			own = i
+		}
+	}
+
+	// The key may be the one that another node used while it was alone.
+	known = !e.knownOnlyFromPeers() || own != nil && !e.mayBePart(r.Alerts.Open)
+	if own == nil {
+		own = &checker.Incident{Key: name, Title: e.Title, Cause: e.Cause, Worst: e.Severity, Since: e.Since, Ended: r.At}
+		own.Fault.Text, own.Fault.Past = e.Title, e.Past
+	}
+
+	return r.AlertOf(own), known
 }
 
-// abandoned reports whether an alert is older than the incident that has its key here, and its sender is not known to
-// have it open. Such an alert does not announce the incident.
-func (l *ledger) abandoned(now time.Time, i *checker.Incident, name string, peers []checker.PeerView) bool {
-	e, sent := l.Sent[name]
+// aboutMissed returns the messages about what was critical, and has ended while the receiver was unreachable.
+func (l *ledger) aboutMissed(now time.Time, r *checker.Report) (all []due) {
+	for k := range r.Past {
+		i := &r.Past[k]
+		if i.Worst < checker.Critical || !i.Ended.After(l.Begun) || now.Sub(i.Ended) > policy.MissedFor || l.open[i.Key] {
+			continue
+		}
 
-	return sent && e.knownOnlyFromPeers() && i.Since.After(e.At.Add(seenApart)) && !l.openAtSender(now, name, peers)
+		if a := r.AlertOf(i); !a.Held && !l.covered(&a) && !l.wasTold(&a) {
+			all = append(all, due{Notification: Notification{Status: Resolved, Reason: New}, alert: a, name: a.Key()})
+		}
+	}
+
+	return all
 }
 
-// outlasts reports whether the fault of an open incident has gone on after another node closed its alert.
-func (l *ledger) outlasts(now time.Time, i *checker.Incident, name string) bool {
+// wasTold reports whether an alert that has ended has had a message.
+func (l *ledger) wasTold(a *checker.Alert) bool {
+	for name, e := range l.Sent {
+		// An entry that earlierName has found has the start of its alert, and none of its keys.
+		if a.HasKey(name) && (!e.Over || e.At.After(a.Opened)) || e.By != l.node && e.Since.Equal(a.Since) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// closing is the end or the all-clear that another node has sent while the alert is open here.
+type closing struct {
+	stamp   uint32    // of that message
+	learned time.Time // when this node learned of it
+	first   time.Time // earliest time at which to take it back
+}
+
+// outlasts reports whether the fault of an open alert has gone on after such a message.
+func (l *ledger) outlasts(now time.Time, a *checker.Alert, name string) bool {
 	if l.closed == nil {
 		l.closed = map[string]closing{}
 	}
@@ -64,10 +120,5 @@ func (l *ledger) outlasts(now time.Time, i *checker.Incident, name string) bool 
 		c, l.closed[name] = next, next
 	}
 
-	return i.Warned.Sub(c.learned) >= policy.OutlastsAfter && !now.Before(c.first)
-}
-
-// forgetClosings removes what was noted for incidents that have ended.
-func (l *ledger) forgetClosings() {
-	maps.DeleteFunc(l.closed, func(name string, _ closing) bool { return !l.open[name] })
+	return a.Seen.Sub(c.learned) >= policy.OutlastsAfter && !now.Before(c.first)
 }

@@ -126,7 +126,7 @@ func (w *world) report(id uint32, a *agent) *checker.Report {
 		i.Severity, i.Ended = checker.OK, w.start.Add(closed)
 		r.Past = append(r.Past, i)
 	}
-	return r
+	return listed(r)
 }
 
 // step simulates one tick.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // withoutReminders declines the reminders.
@@ -27,7 +28,7 @@ func TestDeclined(t *testing.T) {
 		var running sync.WaitGroup
 		running.Go(func() { r.Run(ctx) })
 
-		s.pass(listenFor)
+		s.pass(policy.ListenFor)
 		to.start = time.Now()
 		s.begin("a", checker.Critical)
 		s.pass(90 * time.Second)

@@ -1,25 +1,23 @@
-// Package alerts notifies people of incidents: one alert for each incident or outage, from one agent of the cluster.
+// Package alerts notifies people: one alert for each fault or outage, from one agent of the cluster.
 //
-// A Receiver has no queue of messages. It compares the current incidents with what was sent to its Notifier, and sends the most urgent difference. So a message always
-// describes the present, and a receiver that was unreachable for an hour gets one message for each incident. What was sent is saved after each
-// success, so a restarted agent neither loses nor repeats a message.
+// A Receiver has no queue of messages, and judges nothing. It compares the alerts that the judge has listed (checker.Alerts) with
+// what was sent to its Notifier, and sends the most urgent difference. So a message always describes the present, and a receiver
+// that was unreachable for an hour gets one message for each alert. What was sent is saved after each success, so a restarted
+// agent neither loses nor repeats a message.
 //
 // # What is sent
 //
-//   - a critical incident, at once
-//   - a warning, when the wait of its level is over
-//   - an incident that gets worse, at once
-//   - each new phase of an outage, under one key for all its incidents (phases.go)
-//   - another place, cause or mitigation, or a lower severity, in one update at most every ten minutes
-//   - an incident that is still open after the repeat interval
-//   - the end of an incident whose beginning was sent, by an agent that has had the incident
-//   - an incident whose fault goes on after another agent has sent its end
-//   - an incident that was critical while the receiver was unreachable, afterwards
+//   - an alert whose wait is over, and one that gets worse
+//   - news that no message has told, such as each phase of an outage
+//   - a new detail or a lower severity, in an update after the wait for that
+//   - an alert that is still open after the repeat interval
+//   - the end of an alert whose beginning was sent, by an agent that has had it
+//   - an alert whose fault goes on after another agent has sent its end
+//   - an alert that was critical while the receiver was unreachable, afterwards
 //
-// Agents that hear each other send at most six messages in ten minutes (limit.go). The bad phases of an outage and a forced
-// quorum pass that limit, and so do a quorum that stays lost and a countdown (bypass.go).
+// Agents that hear each other send at most six messages in ten minutes. The bad news of an urgent alert passes that limit.
 //
-// For a muted incident (checker.Incident.Muted) only the end is sent. A receiver with Config.Everyone also gets the
+// For an alert that is held, as in a silence, only the end is sent. A receiver with Config.Everyone also gets the
 // repeats of an alert that it already has, because it would otherwise take the alert for resolved.
 //
 // # What counts as delivered

@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// TestKeyOf: of the keys that an incident has had, the one with the most severe open message continues.
-func TestKeyOf(t *testing.T) {
+// TestNameOf: of the keys that an incident has had, the one with the most severe open message continues.
+func TestNameOf(t *testing.T) {
 	warning, critical := Entry{Severity: checker.Warning}, Entry{Severity: checker.Critical}
 	for _, tt := range []struct {
 		name string
@@ -23,7 +23,7 @@ func TestKeyOf(t *testing.T) {
 		{"the worse one is over", map[string]Entry{"3": {Severity: checker.Critical, Over: true}, "4": warning}, "4"},
 	} {
 		l := ledger{Memory: Memory{Sent: tt.sent}, open: map[string]bool{}}
-		if got := l.keyOf(&checker.Incident{Key: "3,4", Former: []string{"3", "4"}}, nil); got != tt.want || len(l.open) != 3 {
+		if got := l.nameOf(&checker.Alert{Keys: []string{"3,4", "3", "4"}}, nil); got != tt.want || len(l.open) != 3 {
 			t.Errorf("%s: key %q, open %v; want %q, and all three open", tt.name, got, l.open, tt.want)
 		}
 	}
@@ -31,12 +31,12 @@ func TestKeyOf(t *testing.T) {
 
 // TestKeysOfOpenIncidentsDiffer: an incident does not take a former key that another open incident has now.
 func TestKeysOfOpenIncidentsDiffer(t *testing.T) {
-	open := []checker.Incident{{Key: "5", Former: []string{"4"}}, {Key: "4"}, {Key: "3", Former: []string{"4"}}}
+	open := []checker.Alert{{Keys: []string{"5", "4"}}, {Keys: []string{"4"}}, {Keys: []string{"3", "4"}}}
 	l := ledger{Memory: Memory{Sent: map[string]Entry{"4": {Severity: checker.Critical}}}, open: map[string]bool{}}
 
 	for k := range open {
-		if got := l.keyOf(&open[k], open); got != open[k].Key {
-			t.Errorf("incident %s has the key %s in messages", open[k].Key, got)
+		if got := l.nameOf(&open[k], open); got != open[k].Key() {
+			t.Errorf("incident %s has the key %s in messages", open[k].Key(), got)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestEndOfEarlierIncidentIsNotRepeated(t *testing.T) {
 	r := &checker.Report{At: now, Past: []checker.Incident{older}}
 
 	for _, since := range []time.Time{older.Since, now.Add(-time.Minute)} {
-		if got := ended(r, "device", Entry{Since: since}); !got.Since.Equal(since) {
+		if got, _ := ended(r, "device", Entry{Since: since}); !got.Since.Equal(since) {
 			t.Errorf("the message about the incident of %v is closed with that of %v", since, got.Since)
 		}
 	}
@@ -61,7 +61,8 @@ func TestFaultOfHAKeepsItsKey(t *testing.T) {
 	sent := map[string]Entry{"1": {Severity: checker.Critical, By: 1, At: since.Add(40 * time.Second)}}
 
 	l := ledger{Memory: Memory{Sent: sent}, node: 2, open: map[string]bool{}}
-	if got := l.keyOf(&i, []checker.Incident{i}); got != i.Key {
+	open := listed(&checker.Report{Incidents: []checker.Incident{i}}).Alerts.Open
+	if got := l.nameOf(&open[0], open); got != i.Key {
 		t.Errorf("its messages have the key %s", got)
 	}
 }
@@ -84,10 +85,10 @@ func TestOnlyTheSenderEases(t *testing.T) {
 	} {
 		sent := Entry{Severity: checker.Critical, By: 1, At: now.Add(-tt.ago)}
 		l := ledger{Memory: Memory{Sent: map[string]Entry{i.Key: sent}}, id: 7, node: 3}
-		s := Input{Report: &checker.Report{At: now}, Peers: []checker.PeerView{tt.sender}}
+		s := Input{Report: listed(&checker.Report{At: now, Incidents: []checker.Incident{i}}), Peers: []checker.PeerView{tt.sender}}
 
-		if reason, due := l.reason(now, &i, i.Key, s); (due && reason == Eased) != tt.eases {
-			t.Errorf("%s: reason %v, due: %v", tt.name, reason, due)
+		if m, due := l.compare(now, &s.Report.Alerts.Open[0], i.Key, s); (due && m.Reason == Eased) != tt.eases {
+			t.Errorf("%s: reason %v, due: %v", tt.name, m.Reason, due)
 		}
 	}
 }

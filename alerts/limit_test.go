@@ -37,7 +37,7 @@ func TestNoStreamFloods(t *testing.T) {
 	}
 }
 
-// TestLimitLosesNothing: an alarm passes the limit, and what was held back is sent when there is room.
+// TestLimitLosesNothing: an urgent alert passes the limit, and what was held back is sent when there is room.
 func TestLimitLosesNothing(t *testing.T) {
 	calls := play(t, &notifier{}, Config{}, func(s *inputs) {
 		for key := range policy.MaxMessages {
@@ -45,15 +45,12 @@ func TestLimitLosesNothing(t *testing.T) {
 			s.pass(time.Second)
 		}
 
-		s.begin("host/disk", checker.Critical) // It does not belong to the outage.
-		s.begin("vital", checker.Critical)
-		bypass := s.open["vital"]
-		bypass.NoQuorum, bypass.Alarm.Starts = true, []time.Time{time.Now()}
-		s.open["vital"] = bypass
+		s.begin("host/disk", checker.Critical)
+		s.begin("votes/forced", checker.Critical)
 		s.pass(policy.Window)
 	})
 
-	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "6s vital firing new, 10m0s host/disk firing new"; got != want {
+	if got, want := strings.Join(calls[policy.MaxMessages:], ", "), "6s votes/forced firing new, 10m0s host/disk firing new"; got != want {
 		t.Errorf("after the limit: %s, want %s", got, want)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -41,10 +41,8 @@ type Notification struct {
 	Restarted bool
 
 	// Phase is the news of a message about an outage, and Outage that outage. Incident is then the one that shows the news.
-	Phase  incident.Phase
-	Outage *incident.Outage
-
-	vital bool // It passes all limits.
+	Phase  outage.Phase
+	Outage *outage.Outage
 }
 
 // Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
@@ -56,7 +54,7 @@ func (n Notification) Clear() bool {
 
 // Quiet reports whether the message is no worse than the page before it, so that it need not ring.
 func (n Notification) Quiet() bool {
-	confirms := n.Result && n.Reason == Repeat || n.Phase == incident.PhaseRestarted && n.Reason == Update
+	confirms := n.Result && n.Reason == Repeat || n.Phase == outage.PhaseRestarted && n.Reason == Update
 
 	return confirms || n.Clear() || n.Reunited
 }

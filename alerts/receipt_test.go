@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // deliverer answers with a fixed Receipt, or with an error while it has one, and records what it accepted.
@@ -52,7 +53,7 @@ func deliver(t *testing.T, d *deliverer, c Config, body func(s *inputs)) {
 		s := &inputs{receiver: NewReceiver(c), open: map[string]checker.Incident{}}
 		go s.receiver.Run(t.Context())
 
-		s.pass(listenFor)
+		s.pass(policy.ListenFor)
 		d.start = time.Now()
 		body(s)
 	})

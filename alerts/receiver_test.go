@@ -16,6 +16,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/alerting"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -56,12 +59,17 @@ type later struct{ after time.Duration }
 func (l later) Error() string             { return "answered 429" }
 func (l later) RetryAfter() time.Duration { return l.after }
 
+// listed adds the alerts to the Report of a cluster that is in no danger.
+func listed(r *checker.Report) *checker.Report {
+	r.Alerts = alerting.List(r, &outage.Danger{Settled: true}, nil)
+	return r
+}
+
 // inputs feeds a receiver with the input of a single agent.
 type inputs struct {
 	receiver *Receiver
 	open     map[string]checker.Incident
 	past     []checker.Incident
-	outage   incident.Outage
 }
 
 func (s *inputs) begin(key string, severity checker.Severity) {
@@ -89,10 +97,7 @@ func (s *inputs) pass(d time.Duration) {
 		for _, i := range s.open {
 			r.Incidents = append(r.Incidents, i)
 		}
-		s.outage = s.outage.Step(incident.OutageInput{Now: r.At, Open: r.Incidents})
-		r.Outage = new(s.outage)
-
-		s.receiver.Update(Input{Report: r})
+		s.receiver.Update(Input{Report: listed(r)})
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
 	}
@@ -107,7 +112,7 @@ func play(t *testing.T, n *notifier, c Config, body func(s *inputs)) []string {
 		ctx, cancel := context.WithCancel(t.Context())
 		var wg sync.WaitGroup
 		wg.Go(func() { s.receiver.Run(ctx) })
-		s.pass(listenFor)
+		s.pass(policy.ListenFor)
 		n.start = time.Now()
 		body(s)
 		cancel()

@@ -10,6 +10,8 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/alerting"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -47,114 +49,118 @@ func randomTroubles(random *rand.Rand, longest int, kinds ...string) (all []trou
 	return all
 }
 
-// A stream makes the Reports about some troubles. Like the checker, it judges each incident by itself.
+// A stream makes the Reports about some troubles. It stands in for the facts and the incidents. The outage, the list of alerts
+// and the ledger are the real ones.
 type stream struct {
 	troubles     []trouble
-	acknowledged bool // Somebody acknowledges whatever can be.
+	acknowledged bool // Somebody acknowledges each alarm that has passed. The next one outgrows that.
 
 	open   map[string]checker.Incident
 	past   []checker.Incident
 	alarms policy.Alarms
-	outage incident.Outage
+	outage outage.Outage
+	nearAt time.Time
 }
 
 func timeOf(second int) time.Time { return time.Unix(1_800_000_000+int64(second), 0) }
 
 func (s *stream) report(second int) *checker.Report {
 	now := timeOf(second)
-	r := &checker.Report{At: now, Node: checker.NodeRef{ID: 1}, Quorum: checker.Quorum{Known: true, Quorate: true}}
+	r := &checker.Report{At: now, Node: checker.NodeRef{ID: 1}}
 
-	for key, i := range s.open {
-		i.NoQuorum, i.Lost, i.Resets = false, nil, nil
-		s.open[key] = i
+	d, cause := s.danger(second)
+	if !s.outage.Open() && cause != "" {
+		s.outage = outage.Begin(now, &d)
+		s.outage.Key = cause
 	}
-	for _, x := range s.troubles {
-		if x.at(second) {
-			s.show(r, x)
-		}
-	}
-	if s.alarms = s.alarms.Step(now, s.newestAlarm()); s.alarms.Unstable() {
-		i := s.renew(now, policy.Unstable)
-		i.Kind = policy.Unstable
-		s.open[i.Key] = i
+	if s.outage.Open() || cause != "" {
+		s.follow(now, d, cause)
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(s.open)) {
 		i := s.open[key]
-		if now.Sub(i.Warned) >= policy.Calm {
-			i.Ended, i.Severity = now, checker.OK
-			s.past = slices.Insert(s.past[:min(len(s.past), 20)], 0, i)
-			delete(s.open, key)
+		isEntry := s.outage.Open() && key == s.outage.Key
+
+		if now.Sub(i.Warned) < policy.Calm || isEntry && s.outage.Lasts() {
+			if s.acknowledged && len(i.Alarm.Starts) > 1 && len(d.Threats) == 0 {
+				i.Muted, i.MutedBy = "acknowledged: known", checker.MutedByAcknowledgement
+			}
+			r.Incidents = append(r.Incidents, i)
 			continue
 		}
 
-		if a := &i.Alarm; len(a.Starts) > 0 && a.Clear.IsZero() && now.Sub(a.Last) >= policy.ClearAfter {
-			a.Clear, a.Summary = now, []format.Text{format.TextOf("the cluster is whole again")}
+		if isEntry {
+			s.outage = s.outage.End(now)
 		}
-		s.open[key] = i
-
-		if s.acknowledged && len(i.Alarm.Starts) > 1 && !i.NoQuorum && len(i.Resets) == 0 {
-			i.Muted, i.MutedBy = "acknowledged: known", "acknowledged"
-		}
-		r.Incidents = append(r.Incidents, i)
+		i.Ended, i.Severity = now, checker.OK
+		s.past = slices.Insert(s.past[:min(len(s.past), 20)], 0, i)
+		delete(s.open, key)
 	}
-	r.Past = slices.Clone(s.past)
-
-	s.outage = s.outage.Step(incident.OutageInput{Now: now, Open: r.Incidents, Loses: !r.Quorum.Quorate})
-	r.Outage = new(s.outage)
+	r.Past, r.Outage = slices.Clone(s.past), new(s.outage)
+	r.Alerts = alerting.List(r, &d, nil)
 
 	return r
 }
 
-func (s *stream) newestAlarm() (newest time.Time) {
-	for _, i := range s.open {
-		if i.Alarm.Since().After(newest) {
-			newest = i.Alarm.Since()
-		}
-	}
+// danger renews the incidents of the present troubles. It returns their danger, and the key of one that explains a threat, or "".
+func (s *stream) danger(second int) (d outage.Danger, cause string) {
+	now := timeOf(second)
+	d.Settled = true
 
-	return newest
+	for _, x := range s.troubles {
+		if !x.at(second) {
+			continue
+		}
+		if x.endangers() {
+			s.nearAt, d.Settled = now, d.Settled && x.what != "ring" && x.what != "quorum"
+		}
+		if x.what == "ring" {
+			continue
+		}
+
+		i, known := s.open[x.key]
+		if !known {
+			i = checker.Incident{Key: x.key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Cause: incident.Cut, Since: now, Opened: now}
+		}
+		i.Severity, i.Worst, i.Warned, i.Paged = checker.Critical, checker.Critical, now, now
+
+		if t, threatens := x.threat(second); threatens {
+			d.Threats, cause = append(d.Threats, t), x.key
+			if s.outage.Open() && x.key != s.outage.Key {
+				i.PartOf = s.outage.Key
+			}
+		}
+		s.open[x.key] = i
+	}
+	d.Near = now.Sub(s.nearAt) < policy.ClearAfter
+
+	return d, cause
 }
 
-// renew returns the incident with a key, with new evidence.
-func (s *stream) renew(now time.Time, key string) checker.Incident {
-	i, known := s.open[key]
-	if !known {
-		i = checker.Incident{Key: key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Cause: incident.Cut, Since: now, Opened: now}
-	}
-	i.Severity, i.Worst, i.Warned, i.Paged = checker.Critical, checker.Critical, now, now
+func (x trouble) threat(second int) (outage.Threat, bool) {
+	t, threatens := map[string]outage.Threat{
+		"quorum":    {Kind: outage.NoQuorum},
+		"member":    {Kind: outage.Lost, Node: 4},
+		"countdown": {Kind: outage.Countdown, Node: 2, Near: second-x.from >= 30},
+		"lrm":       {Kind: outage.Countdown, Node: 3, Own: true},
+	}[x.what]
+	t.Since = timeOf(x.from)
 
-	return i
+	return t, threatens
 }
 
-func (s *stream) show(r *checker.Report, x trouble) {
-	if x.what == "ring" {
-		r.Corosync.Forming, r.Corosync.Unsettled = x.from%2 == 0, x.from%2 == 1
-		return
-	}
+// follow steps the outage, and stores its alarm in its entry.
+func (s *stream) follow(now time.Time, d outage.Danger, cause string) {
+	entry := s.open[s.outage.Key]
 
-	i := s.renew(r.At, x.key)
-	reset := incident.Reset{Node: 2, State: incident.ResetExpected, Foreseen: timeOf(x.from), At: timeOf(x.from + 60)}
+	in := outage.Input{Now: now, Danger: d, Toll: &entry.Toll, Cause: outage.Cause{Since: s.open[cause].Since}}
+	s.outage, s.alarms = s.outage.Step(in, s.alarms)
 
-	switch x.what {
-	case "quorum":
-		i.NoQuorum, r.Quorum.Quorate = true, false
-	case "member":
-		i.Lost = []uint32{4}
-	case "countdown":
-		i.Resets = append(i.Resets, reset)
-	case "lrm":
-		reset.Node, i.Cause = 3, incident.Watchdog
-		i.Resets = append(i.Resets, reset)
+	entry.Alarm, entry.PartOf = entry.Alarm.After(&s.outage), ""
+	if entry.Alarm.Summary = nil; !entry.Alarm.Lasts() && !d.Near {
+		entry.Alarm.Summary = []format.Text{format.TextOf("the cluster is whole again")}
 	}
-
-	if a := &i.Alarm; x.what != "noise" {
-		if len(a.Starts) == 0 || !a.Clear.IsZero() {
-			*a = incident.Alarm{Starts: append(slices.Clip(a.Starts), r.At)}
-		}
-		a.Last = r.At
-	}
-	s.open[x.key] = i
+	s.open[entry.Key] = entry
 }
 
 // heard is a message that has reached a receiver.
@@ -274,7 +280,7 @@ func TestLossesDoNotFlood(t *testing.T) {
 			most := policy.MaxMessages + c.beyond
 			for k := most; k < len(messages); k++ {
 				if messages[k].second-messages[k-most].second < 600 {
-					t.Errorf("seed %d, %s: more than %d messages in the ten minutes to second %d", seed, name, most, messages[k].second)
+					t.Errorf("seed %d, %s: more than %d messages in ten minutes: %+v", seed, name, most, messages[k-most:k+1])
 					break
 				}
 			}

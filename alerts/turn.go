@@ -6,52 +6,43 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// Times for the agreement on which agent sends. A bulletin usually reaches the others within 0.8 s.
-const (
-	stoodStill = 1500 * time.Millisecond // a longer pause between two updates means that the agent did not run
-	listenFor  = 3 * time.Second         // after its start or such a pause an agent first receives what others have sent
-	stepIn     = 3 * time.Second         // additional wait for each agent that precedes this one
-	claimFor   = 1500 * time.Millisecond // an agent that steps in announces its message this long before it sends it
-	yieldFor   = 30 * time.Second        // wait for another agent that has announced the message
-	endAfter   = 5 * time.Second         // delay before the end of an incident is sent, so that all nodes agree on it
-)
-
 // turn reports whether this node has to send a message. Agents that reach each other are ordered: first the one that sent the last message about the
-// incident, then by node id, and last those whose last call failed or whose pmxcfs or Corosync is down. The first one sends at once, the others
+// incident, then by node id, and last those whose last call failed or that the judge calls impaired. The first one sends at once, the others
 // step in one after the other if the message is still due.
 func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	if l.config.Everyone {
 		return true
 	}
-	if now.Sub(l.began) < listenFor || m.Status == Resolved && now.Sub(m.since) < endAfter {
+	if now.Sub(l.began) < policy.ListenFor || m.Status == Resolved && now.Sub(m.since) < policy.EndAfter {
 		return false
 	}
-	if m.Phase == incident.NoPhase && now.Sub(l.woke) < listenFor && now.Sub(m.since) < listenFor {
+	if m.Phase == outage.NoPhase && now.Sub(l.woke) < policy.ListenFor && now.Sub(m.since) < policy.ListenFor {
 		return false
 	}
 	waited := now.Sub(m.since)
 	if m.Status == Resolved { // The first in turn has waited, too.
-		waited -= endAfter
+		waited -= policy.EndAfter
 	}
 
-	ownFailing := l.failing || withoutPmxcfs(s.Report, l.node) || s.Report.Clustered() && !s.Report.Corosync.Fresh
+	impaired := s.Report.Alerts.Impaired
+	ownFailing := l.failing || slices.Contains(impaired, l.node)
 	ahead, aheadAndDue, trying := 0, 0, false
 	for k := range s.Peers {
 		p := &s.Peers[k]
 		same := slices.IndexFunc(p.Receivers, func(r mesh.Receiver) bool { return r.ID == l.id })
-		if same < 0 || !takesTurns(now, m, s.Report, p) || m.Result && !isNewsTo(&m.Incident, p.Node) {
+		if same < 0 || !takesTurns(now, m, s.Report, p) || len(m.to) > 0 && !slices.Contains(m.to, p.Node) {
 			continue
 		}
-		failing := p.Receivers[same].Failing || withoutPmxcfs(s.Report, p.Node) || withoutCorosync(s.Report, p)
-		first := cmp.Or(compare(failing, ownFailing), compare(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
+		failing := p.Receivers[same].Failing || slices.Contains(impaired, p.Node)
+		first := cmp.Or(falseFirst(failing, ownFailing), falseFirst(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
 		if first {
 			ahead++
-			if m.Status == Resolved || openAt(p, m.Incident.Key) || m.Outage != nil && slices.ContainsFunc(p.Incidents, critical) { // the same message is due there
+			if m.Status == Resolved || p.HasOpen(m.Incident.Key) || m.Outage != nil && p.HasPaged() { // the same message is due there
 				aheadAndDue++
 			}
 		}
@@ -66,47 +57,22 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		m.yielded = now
 	}
 	switch {
-	case trying && now.Sub(m.yielded) < yieldFor:
+	case trying && now.Sub(m.yielded) < policy.YieldFor:
 		m.claimed = time.Time{}
 		return false
 	case ahead == 0:
 		return true
-	case waited < time.Duration(max(aheadAndDue, 1))*stepIn:
+	case waited < time.Duration(max(aheadAndDue, 1))*policy.StepIn:
 		return false
 	case m.claimed.IsZero():
 		m.claimed = now
 		return false
 	}
-	return now.Sub(m.claimed) >= claimFor
+	return now.Sub(m.claimed) >= policy.ClaimFor
 }
 
-func critical(i mesh.Incident) bool { return i.Critical }
-
-// isNewsTo reports whether another node on this side has the result of an incident, too.
-func isNewsTo(i *checker.Incident, node uint32) bool {
-	return len(i.Result.NewsTo) == 0 || slices.Contains(i.Result.NewsTo, node)
-}
-
-// withoutPmxcfs reports whether a node is about to reset because its /etc/pve does not answer. Proxmox VE's notifications
-// need that, so such a node should leave the sending to others.
-func withoutPmxcfs(r *checker.Report, node uint32) bool {
-	i := slices.IndexFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.ID == node })
-	if i < 0 || r.HA == nil {
-		return false
-	}
-
-	return slices.ContainsFunc(r.HA.Nodes, func(n checker.HANode) bool {
-		return n.Name == r.Cluster.Nodes[i].Name && n.Cause.OfPmxcfs()
-	})
-}
-
-// withoutCorosync reports whether a peer's Corosync does not answer, so that its agent cannot say who has quorum.
-func withoutCorosync(r *checker.Report, p *checker.PeerView) bool {
-	return r.Clustered() && !p.Corosync
-}
-
-// compare orders false before true.
-func compare(a, b bool) int {
+// falseFirst orders false before true.
+func falseFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
@@ -120,9 +86,8 @@ func compare(a, b bool) int {
 // short silences, and both of its ends would send during one of them.
 func takesTurns(now time.Time, m *due, r *checker.Report, p *checker.PeerView) bool {
 	heardLately := !p.Leaving && now.Sub(p.At) < mesh.CurrentFor
-	slowFault := m.Incident.Verdict.Kind != policy.Cut && !m.Incident.Traits().Condition && (r.Outcome == nil || r.Outcome.Happened && !m.Incident.Alarm.Divided)
 
-	return present(now, r, p) || heardLately && slowFault
+	return present(now, r, p) || heardLately && m.alert.Intermittent
 }
 
 // present reports whether a peer's agent runs and can be reached.
@@ -133,16 +98,6 @@ func present(now time.Time, r *checker.Report, p *checker.PeerView) bool {
 	for i := range r.Cluster.Nodes {
 		if n := &r.Cluster.Nodes[i]; n.ID == p.Node {
 			return n.Reach != checker.ReachDown
-		}
-	}
-	return false
-}
-
-// openAt reports whether an incident is open at a peer.
-func openAt(p *checker.PeerView, key string) bool {
-	for _, i := range p.Incidents {
-		if (incident.Place{Side: i.Side, Link: i.Link, Host: i.Host}).Key() == key {
-			return true
 		}
 	}
 	return false
@@ -173,7 +128,7 @@ func (l *ledger) openElsewhere(now time.Time, name string, peers []checker.PeerV
 				return true
 			}
 		}
-		if openAt(p, name) {
+		if p.HasOpen(name) {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -75,7 +76,7 @@ func (r *Report) Watchdog() mesh.Watchdog {
 	}
 	if last := r.lastReset(); last != nil {
 		w.ResetAgo = r.At.Sub(last.At)
-		w.WasReset = last.State == incident.ResetHappened
+		w.WasReset = last.State == outage.ResetHappened
 	}
 	if n.Counting != Yes {
 		return w
@@ -95,13 +96,13 @@ func (r *Report) Watchdog() mesh.Watchdog {
 }
 
 // lastReset returns the newest reset of the reporting node, or nil.
-func (r *Report) lastReset() *incident.Reset {
-	var last *incident.Reset
+func (r *Report) lastReset() *outage.Reset {
+	var last *outage.Reset
 	for _, incidents := range [][]Incident{r.Incidents, r.Past} {
 		for k := range incidents {
 			for n := range incidents[k].Resets {
 				x := &incidents[k].Resets[n]
-				reset := x.State == incident.ResetHappened || x.State == incident.ResetPresumed
+				reset := x.State == outage.ResetHappened || x.State == outage.ResetPresumed
 				if x.Node == r.Node.ID && reset && !x.At.IsZero() && (last == nil || x.At.After(last.At)) {
 					last = x
 				}

@@ -147,13 +147,3 @@ func (o SidesText) clause(p Partition) string {
 	}
 	return fmt.Sprintf("%s %s (%d of %d, %d needed)", names, o.Verb(p), p.Votes, o.Expected, p.Needed)
 }
-
-// Decided reports whether nodes are missing, and Corosync has decided about the quorum of the reporting node's side.
-func (r *Report) Decided() bool {
-	o := r.Outcome
-	if o == nil || len(o.Partitions) == 0 {
-		return r.Standing != nil && r.Standing.Diagnosis == DiagnosisOutage
-	}
-
-	return o.Happened && o.Transitive && o.Partitions[0].Basis == BasisObserved
-}

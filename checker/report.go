@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
@@ -26,37 +27,38 @@ import (
 // Report is one immutable judgement of the cluster from the view of one node. Durations are seconds in JSON, ratios are in [0,1].
 // docs/report-schema.md describes every field.
 type Report struct {
-	Schema    int              `json:"schema"`
-	At        time.Time        `json:"at"`
-	Software  string           `json:"software"`       // quorumwatch version
-	Node      NodeRef          `json:"node"`           // the reporting node
-	Page      string           `json:"page,omitempty"` // URL of its agent's front page; absent: other hosts cannot reach it
-	Cluster   Cluster          `json:"cluster"`
-	Corosync  Corosync         `json:"corosync"`
-	Timeouts  Timeouts         `json:"timeouts"`
-	Quorum    Quorum           `json:"quorum"`
-	Device    *Device          `json:"device,omitempty"`   // the quorum device; absent: there is none
-	Standing  *ClusterStatus   `json:"standing,omitempty"` // how safe it is, and what may fail; absent without Corosync
-	Host      Host             `json:"host"`
-	Paths     []Path           `json:"paths"`             // this node's own, by peer and link
-	Mesh      []MeshRow        `json:"mesh,omitempty"`    // the peers' paths, from their bulletins
-	Lines     []period.Line    `json:"lines"`             // the paths that lose or delay packets now, worst first
-	Periods   *period.Account  `json:"-"`                 // of all paths; nil in a Report that was read from JSON
-	Outcome   *Outcome         `json:"outcome,omitempty"` // effect of the present cut, if there is one
-	HA        *HA              `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
-	Proxmox   *ProxmoxView     `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
-	Margin    Margin           `json:"margin"`
-	Forecast  *Forecast        `json:"forecast,omitempty"`  // expected losses on this network; absent until the first forecast
-	Tolerance *Tolerance       `json:"tolerance,omitempty"` // absent: unknown, or some member runs other settings than corosync.conf has
-	Probes    Probes           `json:"probes"`
-	Incidents []Incident       `json:"incidents"`         // open ones, worst first, then newest first
-	Outage    *incident.Outage `json:"outage,omitempty"`  // the present one, or else the last
-	Noted     []Incident       `json:"noted,omitempty"`   // faults that cost too little to be incidents, or are too new to tell
-	Past      []Incident       `json:"past"`              // ended ones, newest first
-	Lasting   []Incident       `json:"lasting,omitempty"` // faults that have outlasted their incidents, newest first
-	Silence   *Silence         `json:"silence,omitempty"`
-	Findings  []Finding        `json:"findings"` // worst first
-	Severity  Severity         `json:"severity"` // of the worst incident, or finding that belongs to none
+	Schema    int             `json:"schema"`
+	At        time.Time       `json:"at"`
+	Software  string          `json:"software"`       // quorumwatch version
+	Node      NodeRef         `json:"node"`           // the reporting node
+	Page      string          `json:"page,omitempty"` // URL of its agent's front page; absent: other hosts cannot reach it
+	Cluster   Cluster         `json:"cluster"`
+	Corosync  Corosync        `json:"corosync"`
+	Timeouts  Timeouts        `json:"timeouts"`
+	Quorum    Quorum          `json:"quorum"`
+	Device    *Device         `json:"device,omitempty"`   // the quorum device; absent: there is none
+	Standing  *ClusterStatus  `json:"standing,omitempty"` // how safe it is, and what may fail; absent without Corosync
+	Host      Host            `json:"host"`
+	Paths     []Path          `json:"paths"`             // this node's own, by peer and link
+	Mesh      []MeshRow       `json:"mesh,omitempty"`    // the peers' paths, from their bulletins
+	Lines     []period.Line   `json:"lines"`             // the paths that lose or delay packets now, worst first
+	Periods   *period.Account `json:"-"`                 // of all paths; nil in a Report that was read from JSON
+	Outcome   *Outcome        `json:"outcome,omitempty"` // effect of the present cut, if there is one
+	HA        *HA             `json:"ha,omitempty"`      // Proxmox VE's HA; absent: unknown
+	Proxmox   *ProxmoxView    `json:"proxmox,omitempty"` // absent: the host has no Proxmox VE
+	Margin    Margin          `json:"margin"`
+	Forecast  *Forecast       `json:"forecast,omitempty"`  // expected losses on this network; absent until the first forecast
+	Tolerance *Tolerance      `json:"tolerance,omitempty"` // absent: unknown, or some member runs other settings than corosync.conf has
+	Probes    Probes          `json:"probes"`
+	Incidents []Incident      `json:"incidents"`         // open ones, worst first, then newest first
+	Outage    *outage.Outage  `json:"outage,omitempty"`  // the present one, or else the last
+	Noted     []Incident      `json:"noted,omitempty"`   // faults that cost too little to be incidents, or are too new to tell
+	Past      []Incident      `json:"past"`              // ended ones, newest first
+	Lasting   []Incident      `json:"lasting,omitempty"` // faults that have outlasted their incidents, newest first
+	Alerts    Alerts          `json:"-"`                 // what receivers should know of it
+	Silence   *Silence        `json:"silence,omitempty"`
+	Findings  []Finding       `json:"findings"` // worst first
+	Severity  Severity        `json:"severity"` // of the worst incident, or finding that belongs to none
 }
 
 // Tolerance is what the cluster stands on its last link.

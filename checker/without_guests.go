@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // WithoutGuestNames returns a copy of the Report that names no guest. It keeps their numbers and ids. The Report may be nil.
@@ -46,9 +47,9 @@ func WithoutGuestNames(i Incident) Incident {
 	return i
 }
 
-func resetWithoutGuestNames(r incident.Reset) incident.Reset {
+func resetWithoutGuestNames(r outage.Reset) outage.Reset {
 	r.Names = nil
-	for _, list := range []*[]incident.Restart{&r.Restarted, &r.Again} {
+	for _, list := range []*[]outage.Restart{&r.Restarted, &r.Again} {
 		*list = slices.Clone(*list)
 		for k := range *list {
 			(*list)[k].Guest = "a guest"

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -26,7 +27,7 @@ func (m *Message) cleared(n alerts.Notification, i *checker.Incident, full bool)
 	m.cause(n, i)
 	m.fences(n, full)
 	for k := range i.Resets {
-		if r := &i.Resets[k]; r.State == incident.ResetOff && !r.Since.Before(i.Returned) {
+		if r := &i.Resets[k]; r.State == outage.ResetOff && !r.Since.Before(i.Returned) {
 			m.add("Result", "%s", r.Outcome())
 		}
 	}
@@ -45,7 +46,7 @@ func clearTag(n alerts.Notification, i *checker.Incident) string {
 	others.cause(n, i)
 
 	votesMissing := n.Report != nil && n.Report.Quorum.Total < n.Report.Quorum.Expected
-	guestsDown := n.Outage != nil && slices.ContainsFunc(n.Outage.Fences, func(r incident.Reset) bool { return r.StillDown() != "" })
+	guestsDown := n.Outage != nil && slices.ContainsFunc(n.Outage.Fences, func(r outage.Reset) bool { return r.StillDown() != "" })
 	if outlasts(i) || len(others.Facts) > 0 || votesMissing || guestsDown {
 		return "better"
 	}

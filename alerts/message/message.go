@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -198,7 +199,7 @@ func summaryOf(n alerts.Notification, i *checker.Incident) []format.Text {
 	}
 
 	// Only a critical message or a result has the headline as its subject.
-	about := r.Standing.Incident == i.Key || hasOutcome(i) || n.Phase == incident.PhaseSplit
+	about := r.Standing.Incident == i.Key || hasOutcome(i) || n.Phase == outage.PhaseSplit
 	if about && n.Severity == checker.Critical || n.Result {
 		return r.Standing.Summary
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -28,7 +29,7 @@ func fenceSummary(n alerts.Notification) []format.Text {
 
 // leadsWithFences reports whether the fences are the subject of a message.
 func leadsWithFences(n alerts.Notification) bool {
-	about := n.Phase == incident.PhaseFenced || n.Phase == incident.PhaseRestarted || n.Phase == incident.PhaseEnded && !n.Incident.Forced()
+	about := n.Phase == outage.PhaseFenced || n.Phase == outage.PhaseRestarted || n.Phase == outage.PhaseEnded && !n.Incident.Forced()
 
 	return (about || n.Restarted) && len(fenceSummary(n)) > 0
 }
@@ -64,14 +65,14 @@ func (m *Message) fences(n alerts.Notification, full bool) {
 	}
 
 	fences := n.Outage.Fences
-	if n.Phase == incident.PhaseFenced || n.Phase == incident.PhaseEnded {
+	if n.Phase == outage.PhaseFenced || n.Phase == outage.PhaseEnded {
 		m.add("Why", "%s", fences[0].Counted())
 	}
 	if !full {
 		return
 	}
 
-	var again []incident.Restart
+	var again []outage.Restart
 	var down []string
 	for k := range fences {
 		again = append(again, fences[k].Again...)
@@ -80,7 +81,7 @@ func (m *Message) fences(n alerts.Notification, full bool) {
 		}
 	}
 
-	m.add("Running again", "%s", incident.Restarts(again[:min(len(again), maxGuests)]))
+	m.add("Running again", "%s", outage.Restarts(again[:min(len(again), maxGuests)]))
 	if q := n.Report.Quorum; q.Known && q.Quorate {
 		m.add("Still down", "%s", strings.Join(down, "; "))
 	} else {
@@ -112,7 +113,7 @@ func countdownSubject(n alerts.Notification, i *checker.Incident) string {
 			nodes = append(nodes, checker.NodeRef{ID: r.Node, Name: r.Name})
 		}
 	}
-	if len(nodes) == 0 || n.Phase != incident.PhaseDanger || i.Cause.IsLocal() || i.Cause == incident.Unknown {
+	if len(nodes) == 0 || n.Phase != outage.PhaseDanger || i.Cause.IsLocal() || i.Cause == incident.Unknown {
 		return ""
 	}
 

@@ -3,12 +3,13 @@ package message
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 )
 
 // deadline adds what prevents the earliest reset of an incident, and by when, unless its instruction says that.
 func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
-	if i.ResetForeseen().IsZero() || len(i.Instruction.Saves) > 0 || i.Instruction.Action == incident.ActionAwaitRing {
+	if !i.Counting() || len(i.Instruction.Saves) > 0 || i.Instruction.Action == incident.ActionAwaitRing {
 		return
 	}
 
@@ -23,9 +24,9 @@ func (m *Message) deadline(i *checker.Incident, r *checker.Report) {
 func (m *Message) resetGuests(i *checker.Incident) {
 	for k := range i.Resets[:min(len(i.Resets), maxFences)] {
 		r := &i.Resets[k]
-		if r.State != incident.ResetPrevented {
+		if r.State != outage.ResetPrevented {
 			m.add("Guests of "+r.Name, "%s", r.GuestNames())
-			m.add("Started by HA", "%s", incident.Restarts(r.Restarted))
+			m.add("Started by HA", "%s", outage.Restarts(r.Restarted))
 		}
 	}
 }

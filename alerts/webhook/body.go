@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // Body is the JSON object for a receiver. Durations are in seconds, ratios in [0,1], times in RFC 3339. Unknown values
@@ -39,14 +40,14 @@ type Body struct {
 	Kind incident.Kind `json:"kind"`
 
 	// Result is what a cut has come to on this side, in the message that first tells it.
-	Result incident.QuorumResult `json:"result,omitempty"`
+	Result outage.QuorumResult `json:"result,omitempty"`
 
 	// Clear says that the danger is over. The incident stays open, with its severity, for the calm period.
 	Clear bool `json:"clear,omitempty"`
 
 	// Phase is the news of a message about an outage, and Fenced are the nodes that this has fenced so far.
-	Phase  incident.Phase `json:"phase,omitzero"`
-	Fenced []Fence        `json:"fenced,omitempty"`
+	Phase  outage.Phase `json:"phase,omitzero"`
+	Fenced []Fence      `json:"fenced,omitempty"`
 
 	Code       string            `json:"code"`        // of the finding that explains the incident
 	Advice     string            `json:"advice"`      // what to do about that finding
@@ -109,7 +110,7 @@ func NewBody(n alerts.Notification, full bool) Body {
 	}
 	if n.Outage != nil {
 		for _, r := range n.Outage.Fences {
-			b.Fenced = append(b.Fenced, Fence{r.Name, r.At.UTC(), r.State == incident.ResetHappened, r.Guests, len(r.Again), r.GuestsUnknown})
+			b.Fenced = append(b.Fenced, Fence{r.Name, r.At.UTC(), r.State == outage.ResetHappened, r.Guests, len(r.Again), r.GuestsUnknown})
 		}
 	}
 	if !full {

@@ -2,7 +2,6 @@ package incident
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
@@ -10,9 +9,7 @@ import (
 
 // CanWait reports whether an incident can be acknowledged. A lost quorum, a forced one and a countdown cannot.
 func CanWait(i *Incident) bool {
-	countsDown := slices.ContainsFunc(i.Resets, func(r Reset) bool { return r.Running() })
-
-	return i.Traits().Muting != MutedNever && !i.NoQuorum && !i.Forced() && !countsDown
+	return i.Traits().Muting != MutedNever && !i.NoQuorum && !i.Forced() && !i.Counting()
 }
 
 // Extent returns how bad an incident is.

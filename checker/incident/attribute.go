@@ -189,7 +189,7 @@ func (s *State) record(e *Evidence, i *Incident, c Cost) {
 // tokenKind returns the kind of trouble that has cost a token. While the ring takes in a cut or its repair, that is the cut.
 func (s *State) tokenKind(e *Evidence, owner *Incident) policy.Kind {
 	changesRing := func(i Incident) bool {
-		alarms := i.Verdict.Kind == policy.Cut && len(i.Alarm.Starts) > 0 && i.Alarm.Clear.IsZero()
+		alarms := i.Verdict.Kind == policy.Cut && e.Now.Sub(i.endangered) < activeFor
 
 		return alarms && !s.longUnused(&i)
 	}
@@ -268,7 +268,7 @@ func (s *State) longUnused(i *Incident) bool {
 
 // rejoined reports whether an incident is a cut that has ended, and whose nodes are members again.
 func (i *Incident) rejoined(now time.Time) bool {
-	return i.Cause == Cut && i.Alarm.Divided && len(i.Lost) == 0 && now.Sub(i.caused) >= badFor
+	return i.Cause == Cut && !i.Split.IsZero() && len(i.Lost) == 0 && now.Sub(i.caused) >= badFor
 }
 
 // cannotExplain reports whether the incident is too small for the loss of a node: it is the cut of one link while another still
@@ -278,31 +278,4 @@ func (i *Incident) cannotExplain(e *Evidence, node uint32) bool {
 		return e.Pair(node, e.Local) == PairLost
 	}
 	return i.Cause == Cut && i.Place.Link != AllLinks && e.Pair(node, e.Local) == PairCarries
-}
-
-// findDangers finds the incidents that are about to divide the cluster, although not all their paths are dead.
-func (s *State) findDangers(e *Evidence) {
-	if e.Danger == nil {
-		return
-	}
-
-	for k := range s.Open {
-		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) >= badFor {
-			continue
-		}
-		if why := e.Danger(i, s.Open); why != "" {
-			i.warnOfSplit(e.Now, why)
-		}
-	}
-}
-
-// warnOfSplit notes that a split is near, and adds the reason to the timeline unless it has that line.
-func (i *Incident) warnOfSplit(now time.Time, why string) {
-	i.endanger(now)
-	i.nearsSplit = now
-
-	if !slices.ContainsFunc(i.Timeline, func(x Event) bool { return x.What == why }) {
-		i.note(now, EventDanger, why)
-	}
 }

@@ -56,7 +56,7 @@ func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 		return claimWhole
 	case !same && (!i.admits(e, f) || i.Steady && f.kind == silent && f.outlasts(e.GapPasses)):
 		return noClaim
-	case i.hasSeen(p):
+	case i.HasSeen(p):
 		return claimSeen
 	}
 	return claimPlace

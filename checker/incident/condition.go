@@ -32,7 +32,7 @@ type Conditions struct {
 }
 
 // Find returns the open incident with a key, or nil.
-func (s Conditions) Find(key string) *Incident { return openIncidents(s.Open).find(key) }
+func (s Conditions) Find(key string) *Incident { return Open(s.Open).find(key) }
 
 // Sanitize returns s without invalid incidents. It is for Conditions that were read from a file.
 func (s Conditions) Sanitize() Conditions {
@@ -54,7 +54,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 			open = append(open, c.open(now))
 		}
 	}
-	openIncidents(open).sort()
+	Open(open).sort()
 
 	for _, i := range open {
 		if passed > stalled && i.Opened.Before(now) {

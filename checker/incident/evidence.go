@@ -24,7 +24,6 @@ type Evidence struct {
 	LinkNumbers  []int // ascending; nil: the links are numbered from 0 without a gap
 
 	Quorate bool // this node is known to have quorum
-	Settled bool // all members of its ring have, and none is about to leave it
 
 	// A link that loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
@@ -46,14 +45,8 @@ type Evidence struct {
 	// nil, a path without a Symptom carries them when its Pair does.
 	Carried func(Path) time.Time
 
-	// Divides reports whether an incident divides the cluster, or is about to. If it is nil, no incident has an Alarm.
-	Divides func(i *Incident) bool
-
-	// LastSpare reports whether an incident is on the last spare link of a cluster whose HA is armed. It may be nil.
-	LastSpare func(i *Incident) bool
-
-	// TooBadForHA reports whether an armed HA would not bear the paths of an incident alone. It may be nil.
-	TooBadForHA func(i *Incident) bool
+	// IsLastSpare reports whether HA is armed, and at most one other link works between the ends of a path. It may be nil.
+	IsLastSpare func(Path) bool
 
 	// FullPorts returns the nodes whose own ports on a link have a full queue. It may be nil.
 	FullPorts func(link int) []uint32
@@ -67,8 +60,12 @@ type Evidence struct {
 	// UnprobedFor is how long a cut may take to show on the paths that no probes take, if its place depends on them.
 	UnprobedFor time.Duration
 
-	// Danger returns why one of the open incidents is critical before it has cost anything, or "". It may be nil.
-	Danger func(i *Incident, open []Incident) string
+	Division    *Division // nil: the membership is not in question
+	Stopped     []uint32  // members whose Corosync has been gone for as long as a cut
+	TooBadForHA []Path    // an armed HA would not bear them alone
+
+	// Entry is the key of the incident that is the entry of an outage that lasts, or "".
+	Entry string
 }
 
 // links returns the numbers of the links that a Place.Link stands for.

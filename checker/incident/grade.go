@@ -56,8 +56,7 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 
 	s.judge(e, i)
 	i.judgeCause(e.Now)
-	i.followAlarm(e)
-	i.followLevel(e.Now)
+	i.followLevel(e.Now, i.HasKey(e.Entry))
 	s.continueLasting(e.Now, i)
 	s.followPeriod(e, i)
 	i.fillCounts()
@@ -145,16 +144,11 @@ func (s *State) overtaken(i *Incident) bool {
 
 // besideSplit reports whether an incident is loss or a queue, and another incident divides the cluster without it.
 func (s *State) besideSplit(e *Evidence, i *Incident) bool {
-	if e.Divides == nil || !i.Cause.IsLossOrDelay() || e.Divides(i) {
+	if !i.Cause.IsLossOrDelay() || i.Divides(e.Now, e.Division) {
 		return false
 	}
 
-	for k := range s.Open {
-		if e.Divides(&s.Open[k]) {
-			return true
-		}
-	}
-	return false
+	return s.Open.first(func(other *Incident) bool { return other.Divides(e.Now, e.Division) }) != nil
 }
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.

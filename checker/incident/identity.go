@@ -75,10 +75,15 @@ func (i *Incident) seenPaths() []Path {
 	return paths
 }
 
-// hasSeen reports whether a path leads between the ends of the incident's bad paths.
-func (i *Incident) hasSeen(p Path) bool {
+// HasSeen reports whether a path leads between the ends of the incident's bad paths.
+func (i *Incident) HasSeen(p Path) bool {
 	leads := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
 	return leads(p.A, p.B) || leads(p.B, p.A)
+}
+
+// ShowsOn reports whether a path belongs to the place of an incident, and is not known to be spared.
+func (i *Incident) ShowsOn(p Path) bool {
+	return i.Place.Concerns(p) && (len(i.Ends) == 0 || i.Place.Inside || i.HasSeen(p))
 }
 
 // extend gives an incident the place that explains more bad paths together with its own: the proposed one if that does,
@@ -108,7 +113,7 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 	i.alsoKnownAs(formerKey)
 
 	paths := i.seenPaths()
-	var others openIncidents
+	var others Open
 	for _, o := range s.Open {
 		switch {
 		case o.Key == formerKey:

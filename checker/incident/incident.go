@@ -3,6 +3,7 @@ package incident
 import (
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
@@ -44,7 +45,6 @@ type Incident struct {
 	Outlook     *Outlook       `json:"outlook,omitempty"`    // expected losses of the ring if it stays as it is; null: unknown
 	Muted       string         `json:"muted,omitempty"`      // why there are no notifications about it
 	Split       time.Time      `json:"split,omitzero"`       // when the cut began that first divided the cluster; zero: none has
-	Resets      []Reset        `json:"resets,omitempty"`     // countdowns of watchdogs, and what came of them; oldest first
 	Timeline    []Event        `json:"timeline"`             // oldest first
 
 	// Fault, Effects and Reason are the parts of Title.
@@ -57,11 +57,11 @@ type Incident struct {
 	// Removed is when its nodes or its link left corosync.conf, which ends it. It is zero if they have not.
 	Removed time.Time `json:"removed,omitzero"`
 
-	// PartOf is the key of the incident of a bad line, if this one belongs to the outage of that line.
-	PartOf string `json:"part_of,omitempty"`
+	// Toll is zero unless the incident is the entry of an outage in the record: see entry.go.
+	outage.Toll
 
-	// Alarm is zero unless the fault has divided the cluster, was about to, or has let a watchdog count down.
-	Alarm Alarm `json:"alarm,omitzero"`
+	// PartOf is the key of such an entry, if this incident explains a part of its outage.
+	PartOf string `json:"part_of,omitempty"`
 
 	// LongestStall is the longest stall of a host that belongs to the incident.
 	LongestStall format.Seconds `json:"longest_stall,omitempty"`
@@ -74,9 +74,6 @@ type Incident struct {
 
 	// Instruction is the value that Advice puts into words. It is zero once the incident has ended.
 	Instruction Instruction `json:"instruction,omitzero"`
-
-	// Result is what a fault that divided the cluster has come to. It is zero for any other.
-	Result Result `json:"result,omitzero"`
 
 	// Kind is what the incident is about, and Cause the nearest released word for that.
 	Kind Kind `json:"kind,omitempty"`
@@ -148,7 +145,7 @@ type Incident struct {
 
 	episodes   []policy.Episode // of this Step
 	endangered time.Time        // when it last divided the cluster, was about to, or let a watchdog count down
-	nearsSplit time.Time        // when it last kept the ring from forming, or from passing the token on
+	counted    []uint32         // the nodes whose newest countdowns it explains
 	unlinkedAt time.Time        // when knet last had a link down for longer than a flap
 	delayedAt  time.Time        // of its newest symptom of delay
 	pastLine   *PersistentFault // the last one, once the loss analysis no longer finds it

@@ -71,7 +71,7 @@ func (s *State) continueLasting(now time.Time, i *Incident) {
 		if i.Cause == Cut && i.Silent { // In its first seconds it has looked like the line.
 			i.Period = Period{From: instants.Later(i.Since, i.renewed), To: i.Period.To, Opened: now}
 		}
-	case i.Cause == fault.Cause && len(i.Alarm.Starts) == 0 && i.fits(fault.Line):
+	case i.Cause == fault.Cause && !i.Alarmed() && i.fits(fault.Line):
 		i.Period = fault.Period
 		i.Period.From, _ = Span(fault)
 		i.Period.Lasts = false

@@ -29,6 +29,14 @@ func (i *Incident) see(e policy.Episode) { i.episodes = append(slices.Clip(i.epi
 // endanger notes that the incident divides the cluster, is about to, or lets a watchdog count down.
 func (i *Incident) endanger(now time.Time) { i.endangered = now }
 
+// Endangers reports whether the incident has done so in the Step at now.
+func (i *Incident) Endangers(now time.Time) bool { return i.endangered.Equal(now) }
+
+// Alarmed reports whether it has ever done so.
+func (i *Incident) Alarmed() bool {
+	return !i.Verdict.Endangered.IsZero() && !i.Verdict.Endangered.Before(i.Opened)
+}
+
 // seeSymptom notes the episode that a symptom shows.
 func (i *Incident) seeSymptom(e *Evidence, x Symptom) {
 	seen := func(kind policy.Kind, cost policy.Cost) { i.see(policy.At(e.Now, kind, cost)) }
@@ -78,7 +86,7 @@ func (i *Incident) seeGap(end time.Time, length time.Duration) {
 
 // seeLastingFaults notes the episodes that no single symptom shows.
 func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
-	if i.endangered.Equal(e.Now) {
+	if i.Endangers(e.Now) {
 		i.see(policy.At(e.Now, policy.Cut, policy.Member))
 	}
 	if i.Line != nil && i.Line.Loss.Lost > 0 {
@@ -97,7 +105,7 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 		i.see(policy.Episode{Kind: policy.Wait, Span: policy.Span{From: e.Now, To: e.Now}, Size: i.Queue.Wait, Cost: cost})
 	}
 
-	if e.TooBadForHA != nil && e.TooBadForHA(i) {
+	if len(i.Among(e.TooBadForHA)) > 0 {
 		i.see(policy.At(e.Now, i.trouble(e), policy.Hinders))
 	}
 
@@ -163,7 +171,7 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		FailingLoss: policy.Packets(e.FailingLoss),
 		AllLinks:    i.Place.Link == AllLinks,
 		OnlyLink:    e.Links < 2,
-		LastSpare:   e.LastSpare != nil && e.LastSpare(i),
+		LastSpare:   i.onLastSpare(e),
 	}
 
 	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.
@@ -183,6 +191,21 @@ func (s *State) judge(e *Evidence, i *Incident) {
 	i.episodes = nil
 	s.Places = append(s.Places, place)
 	i.followFault(e.Now, before, place.forecast)
+}
+
+// onLastSpare reports whether the incident is on one link, and that is the last spare of two members.
+func (i *Incident) onLastSpare(e *Evidence) bool {
+	if e.IsLastSpare == nil || i.Place.Link == AllLinks {
+		return false
+	}
+
+	for p := range i.Place.paths(e) {
+		if i.ShowsOn(p) && e.IsLastSpare(p) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // takeRecord removes the record of an incident's place from the State. It adds what the incident has left at its former places.
@@ -211,7 +234,7 @@ func (s *State) takeRecord(i *Incident) placeRecord {
 }
 
 // keepRecords returns the records for the next Step. passed is the time since the last one.
-func (s *State) keepRecords(e *Evidence, passed time.Duration, open openIncidents) []placeRecord {
+func (s *State) keepRecords(e *Evidence, passed time.Duration, open Open) []placeRecord {
 	retuned := e.LossAnalysis != nil && e.LossAnalysis.Tuned.After(s.tuned)
 
 	var kept []placeRecord
@@ -237,19 +260,22 @@ func (s *State) keepRecords(e *Evidence, passed time.Duration, open openIncident
 func (i *Incident) shown() bool { return i.Worst >= Warning }
 
 // followLevel sets the severity and the times that follow from the assessment. The severity is OK if the incident has ended.
-func (i *Incident) followLevel(now time.Time) {
+// The entry of an outage that lasts is critical, whatever its own level.
+func (i *Incident) followLevel(now time.Time, isEntry bool) {
 	v := &i.Verdict
 
 	// After an alarm, a slow fault that goes on at the same place gets an incident of its own, unless it has caused the alarm.
-	alarmIsOver := len(i.Alarm.Starts) > 0 && v.Level < policy.Urgent && !i.StaysUnusual() && !v.CostlyGaps
+	alarmIsOver := i.Alarmed() && v.Level < policy.Urgent && !i.StaysUnusual() && !v.CostlyGaps
 	removed := !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor // By now its words tell the removal.
 
 	severity := Info
 	switch {
-	case removed, i.shown() && (v.Level == policy.Noted || alarmIsOver):
+	case removed:
 		severity = OK
-	case v.Level == policy.Urgent:
+	case v.Level == policy.Urgent, isEntry:
 		severity = Critical
+	case i.shown() && (v.Level == policy.Noted || alarmIsOver):
+		severity = OK
 	case i.shown() || v.ActiveLevel > policy.Noted:
 		severity = Warning
 	}
@@ -264,7 +290,7 @@ func (i *Incident) followLevel(now time.Time) {
 	i.Severity, i.Worst = severity, max(i.Worst, severity)
 	i.Calm = format.Seconds(v.Recurrence.Calm())
 	if severity == Critical {
-		i.Paged = instants.Later(i.Paged, v.Urged)
+		i.Paged = cmp.Or(instants.Later(i.Paged, v.Urged), now)
 	}
 }
 

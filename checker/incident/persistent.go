@@ -102,7 +102,7 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	case Loss, Knet, Unknown:
 		return true
 	case Cut:
-		return i.Verdict.Kind != policy.Cut && len(i.Alarm.Starts) == 0
+		return i.Verdict.Kind != policy.Cut && !i.Alarmed()
 	case Delay:
 		return line.Interruptions.LongestDelay > 0 || line.Loss.Lost > 0 || i.Probes.Lost > 0 || i.Steady || i.Unusual != nil
 	}
@@ -145,7 +145,7 @@ func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 		i.Helped = now
 	}
 
-	if i.Steady || i.HeldByPeer(now) && i.onPaths() && len(i.Alarm.Starts) == 0 {
+	if i.Steady || i.HeldByPeer(now) && i.onPaths() && !i.Alarmed() {
 		i.Warned, i.resting = now, false
 	}
 

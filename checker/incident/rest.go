@@ -48,11 +48,11 @@ type judgement struct {
 	effects []Effect
 }
 
-// restorePreviousCause restores the diagnosis from before the incident was reactivated, if the earlier fault raised an Alarm
+// restorePreviousCause restores the diagnosis from before the incident was reactivated, if the earlier fault raised an alarm
 // and the later one did not. The closing message then describes the serious fault, and not the minor one that followed.
 func (i *Incident) restorePreviousCause() {
 	was := i.before
-	if was == nil || len(i.Alarm.Starts) == 0 || !i.Alarm.Last.Before(i.Returned) {
+	if was == nil || !i.Alarmed() || !i.Verdict.Endangered.Before(i.Returned) {
 		return
 	}
 
@@ -79,7 +79,7 @@ func (i *Incident) Began() time.Time { return instants.Later(i.Since, i.Returned
 // flickers reports whether the fault of an incident is intermittent: it shows only now and then, and not always on the same paths.
 func (i *Incident) flickers() bool {
 	// A node that was off has its incident from its peers, and has seen neither the gap nor the alarm.
-	brief := i.WorstGap.Duration() < badFor && len(i.Alarm.Starts) == 0 && i.Worst < Critical
+	brief := i.WorstGap.Duration() < badFor && !i.Alarmed() && i.Worst < Critical
 
 	return i.Cause.IsStatistical() || i.onPaths() && brief
 }

@@ -13,8 +13,8 @@ import (
 
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
 type State struct {
-	Open openIncidents // including those that are only noted
-	Past []Incident    // ended, newest first
+	Open Open       // including those that are only noted
+	Past []Incident // ended, newest first
 
 	// Lasting has the faults that have outlasted an incident, newest first: see lasting.go.
 	Lasting []Incident `json:",omitempty"`
@@ -33,15 +33,15 @@ type State struct {
 	tuned       time.Time // LossAnalysis.Tuned of the last Step
 }
 
-// openIncidents are sorted by key.
-type openIncidents []Incident
+// Open has open incidents. Those of a State are sorted by key.
+type Open []Incident
 
-func (o openIncidents) sort() {
+func (o Open) sort() {
 	slices.SortFunc(o, func(a, b Incident) int { return cmp.Compare(a.Key, b.Key) })
 }
 
 // find returns the incident with that key, nil if there is none.
-func (o openIncidents) find(key string) *Incident {
+func (o Open) find(key string) *Incident {
 	i, found := slices.BinarySearchFunc(o, key, func(i Incident, key string) int { return cmp.Compare(i.Key, key) })
 	if !found {
 		return nil
@@ -122,7 +122,7 @@ func (s State) Step(e Evidence) State {
 
 	next.attribute(&e)
 	next.findDangers(&e)
-	next.resets(&e, passed)
+	next.explainCountdowns(&e, passed)
 	next.relate(&e)
 	next.followLasting(&e, next.tuned.After(s.tuned))
 	next.grade(&e)

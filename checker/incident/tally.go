@@ -128,9 +128,6 @@ func (i *Incident) skip(d time.Duration) {
 	if !i.Paged.IsZero() {
 		i.Paged = i.Paged.Add(d)
 	}
-	if !i.Alarm.Last.IsZero() {
-		i.Alarm.Last = i.Alarm.Last.Add(d)
-	}
 }
 
 // shorten removes lines from the middle of a timeline that is too long.
@@ -161,13 +158,10 @@ func (i *Incident) inherit(part Incident) {
 			i.Lost = append(slices.Clip(i.Lost), node)
 		}
 	}
-	i.Resets = slices.Concat(i.Resets, part.Resets)
-	if part.Result.At.After(i.Result.At) {
-		i.Result = part.Result
+	for _, node := range part.counted {
+		i.counted = with(i.counted, node)
 	}
-	if len(i.Alarm.Starts) == 0 {
-		i.Alarm = part.Alarm
-	}
+	i.Join(part.Toll)
 	if !i.shown() && part.shown() {
 		i.Opened = part.Opened
 	}

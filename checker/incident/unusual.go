@@ -146,7 +146,7 @@ func (s *State) ownerOf(e *Evidence, u unusualPlace) *Incident {
 func (i *Incident) takeRise(now time.Time, u unusualPlace) {
 	i.Unusual, i.unusualAt = &u.rise, now
 
-	if i.resting && i.Line == nil && len(i.Alarm.Starts) == 0 && i.Verdict.ActiveLevel <= policy.Unusual {
+	if i.resting && i.Line == nil && !i.Alarmed() && i.Verdict.ActiveLevel <= policy.Unusual {
 		i.Cause, i.Evidence = Delay, map[Cause]format.Seconds{Delay: format.Seconds(firstStep)}
 		i.Probes, i.Reason = period.Count{}, ""
 	}

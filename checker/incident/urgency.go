@@ -40,7 +40,7 @@ func (m Moment) rank(i *Incident, open []Incident) int {
 	const urgent = 100
 
 	divides := m.Divided && !i.Split.IsZero() && m.Quiet(i) == 0
-	resets := m.Resetting && !i.ResetForeseen().IsZero()
+	resets := m.Resetting && i.Counting()
 
 	switch {
 	case divides, resets:

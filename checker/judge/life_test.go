@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -96,7 +97,7 @@ func TestFaultThatComesAndGoes(t *testing.T) {
 	})
 
 	// Two cuts have three messages each.
-	if len(got) != 8 || got[6].Phase != incident.PhaseUnstable || len(got[7].Incident.Lost) == 0 {
+	if len(got) != 8 || got[6].Phase != outage.PhaseUnstable || len(got[7].Incident.Lost) == 0 {
 		t.Error(subjects(got))
 	}
 }

@@ -99,7 +99,7 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 	case checker.DiagnosisForced:
 		named = cmp.Or(s.dividing, s.ofKind(incident.KindForcedQuorum), s.incidentWith(func(i checker.Incident) bool { return i.Forced() }))
 	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
-		named = s.withCountdown(s.counting)
+		named = incident.Open(s.report.Incidents).Explaining(s.NodeID(s.counting.Name))
 	case checker.DiagnosisExposed, checker.DiagnosisDevice, checker.DiagnosisGuestsDown:
 		named = s.pending
 	case checker.DiagnosisTokenAtRisk:
@@ -126,7 +126,7 @@ func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
 		named = s.ofKind(incident.KindPort)
 	}
 
-	return cmp.Or(named, s.dividing, s.outage, s.first)
+	return cmp.Or(named, s.dividing, s.departure, s.first)
 }
 
 // instruction returns the one thing to do for a diagnosis and its incident, which may be nil. It is zero if nothing is known.
@@ -175,7 +175,7 @@ func (s *situation) forCountdown() incident.Instruction {
 
 // forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.
 func (s *situation) forMissingNodes(asked incident.Instruction) incident.Instruction {
-	explained := cmp.Or(s.dividing, s.outage) != nil && incident.Pressing(asked)
+	explained := cmp.Or(s.dividing, s.departure) != nil && incident.Pressing(asked)
 	if s.unsafe == checker.ReasonReset && !explained {
 		return describe.ResetInstruction(s.Facts, s.counting, s.report.Incidents)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
@@ -15,19 +16,19 @@ func (s *situation) diagnose() checker.Diagnosis {
 	f, next := s.Facts, &s.Standing
 
 	switch {
-	case facts.ForcedQuorum(f):
+	case f.Danger.Has(outage.Forced):
 		return checker.DiagnosisForced
 	case s.own != nil && !facts.CutExplains(s.own):
 		return checker.DiagnosisOwnCountdown
-	case len(f.Writes.Last) > 0 && s.counting == nil && !hasSides(f) && !s.inquorate():
+	case f.Danger.Has(outage.BadLastLink) && s.counting == nil && !hasSides(f) && !s.inquorate():
 		return checker.DiagnosisHALink
 	case s.unsafe != "" && s.onlyWaits():
 		return checker.DiagnosisRepaired
-	case s.outage != nil:
+	case s.departure != nil:
 		return checker.DiagnosisOutage
 	case s.own != nil && !hasSides(f):
 		return checker.DiagnosisOwnCountdown
-	case hasSides(f) && sideDecided(f):
+	case hasSides(f) && facts.SideDecided(f):
 		return checker.DiagnosisSplit
 	case hasSides(f):
 		return checker.DiagnosisCutComing
@@ -126,25 +127,20 @@ func hasSides(f *facts.Facts) bool {
 	return f.Split != nil && f.Split.Transitive && len(f.Split.Partitions) > 1
 }
 
-// sideDecided reports whether Corosync has decided about this node's side of a cut.
-func sideDecided(f *facts.Facts) bool {
-	return f.Split.Happened && f.Split.Partitions[0].Basis == checker.BasisObserved
-}
-
 // onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
 func (s *situation) onlyWaits() bool {
 	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
 		return false
 	}
-	if len(s.Writes.Last) > 0 {
+	if s.Danger.Has(outage.BadLastLink) {
 		return false
 	}
-	if facts.AwaitsRing(s.Facts) {
+	if s.Danger.Repaired {
 		return true
 	}
 
 	// This node may have seen the cut only in the bulletins of others.
-	i := cmp.Or(s.dividing, s.outage, s.first)
+	i := cmp.Or(s.dividing, s.departure, s.first)
 
 	return i != nil && i.Instruction.Action == incident.ActionAwaitRing && !slices.ContainsFunc(s.report.Incidents, s.stillDivides)
 }

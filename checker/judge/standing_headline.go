@@ -23,7 +23,7 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 	case checker.DiagnosisForced:
 		return s.summing(describe.ForcedClauses(f))
 	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
-		h := facts.HeadlineOf("%s about to be fenced", facts.NamesWithVerb(resettingNodes(f), "is", "are"))
+		h := facts.HeadlineOf("%s about to be fenced", facts.NamesWithVerb(f.Danger.Resetting, "is", "are"))
 		h.Short = format.TextOf(s.counting.Countdown())
 
 		return h
@@ -32,7 +32,7 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 	case checker.DiagnosisRepaired:
 		return s.repairedHeadline()
 	case checker.DiagnosisOutage:
-		return s.summing(outageClauses(f, s.outage))
+		return s.summing(departureClauses(f, s.departure, s.report.Incidents))
 	case checker.DiagnosisSplit, checker.DiagnosisCutComing:
 		return s.summing(sidesClauses(f, s.dividing))
 	case checker.DiagnosisUnsettled:
@@ -175,12 +175,12 @@ func (s *situation) repairedHeadline() facts.Headline {
 	const back = "the network is back"
 
 	f := s.Facts
-	if hasSides(f) && sideDecided(f) {
+	if hasSides(f) && facts.SideDecided(f) {
 		return s.summing(append([]format.Text{format.TextOf(back)}, settledClauses(f)...))
 	}
 
 	h := facts.HeadlineOf(back + ", and Corosync is forming a new ring")
-	if resetting := resettingNodes(f); len(resetting) > 0 {
+	if resetting := f.Danger.Resetting; len(resetting) > 0 {
 		h = facts.HeadlineOf(back+", but the countdown on %s has not stopped yet", checker.ListNodes(resetting))
 	}
 	if s.own != nil && s.own.Reset != nil {

@@ -17,7 +17,7 @@ import (
 // sidesClauses says who has lost whom in a cut, and what becomes of this side. Its incident may be nil.
 func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	var clauses []format.Text
-	if sideDecided(f) {
+	if facts.SideDecided(f) {
 		clauses = settledClauses(f)
 	} else {
 		clauses = warningClauses(f)
@@ -32,7 +32,7 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	}
 
 	clauses[0] = first
-	if fences := describe.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && sideDecided(f) && f.Split.Partitions[0].Quorate {
+	if fences := describe.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && facts.SideDecided(f) && f.Split.Partitions[0].Quorate {
 		fenced := describe.FenceClauses(f, fences)
 		clauses = slices.Concat(fenced[:1], clauses[1:], fenced[1:])
 	}
@@ -150,8 +150,8 @@ func runsClause(f *facts.Facts, here, lost checker.NodeGroup) format.Text {
 	return format.Textf("%s %s running", facts.GroupNameAfter(here, f, lost), here.Verb("keeps", "keep"))
 }
 
-// outageClauses says what has become of this ring since Corosync has stopped on other nodes.
-func outageClauses(f *facts.Facts, i *checker.Incident) []format.Text {
+// departureClauses says what has become of this ring since Corosync has stopped on other nodes.
+func departureClauses(f *facts.Facts, i *checker.Incident, open incident.Open) []format.Text {
 	parts := facts.LocalPartitions(f, facts.Division{Here: f.Daemon.Members})
 	here, gone := facts.GroupOf(f, parts[0].Nodes), facts.GroupOf(f, facts.NonMembers(f))
 
@@ -159,14 +159,14 @@ func outageClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	if facts.CorosyncHangs(f, gone.Nodes) {
 		fault = format.Textf("Corosync does not answer on %s", gone)
 	}
-	if slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return describe.NeverSeen(f, p) }) {
+	if slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return facts.NeverSeen(f, p) }) {
 		fault = describe.Silence(f, gone)
 	}
 
 	clauses := []format.Text{stoppedClause(f, here), fault}
 	if f.Daemon.Quorate() {
 		clauses = []format.Text{fault, runsClause(f, here, gone)}
-		if describe.OwnCountdown(f, i) != nil {
+		if describe.OwnCountdown(f, i, open) != nil {
 			clauses = []format.Text{i.Fault.Text, runsClause(f, here, checker.NodeGroup{})}
 		}
 		clauses = withPossibleFence(f, parts[0].Nodes, clauses)

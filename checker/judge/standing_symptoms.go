@@ -29,7 +29,7 @@ type situation struct {
 	first     *checker.Incident // the most urgent one
 	pending   *checker.Incident // the most urgent one that still asks for work
 	dividing  *checker.Incident // it tells about the present cut
-	outage    *checker.Incident // it has cost members or quorum without a cut
+	departure *checker.Incident // it has cost members or quorum without a cut
 	threat    *checker.Incident // its place is costly or urgent, and its fault lasts or is expected back
 	worsening *checker.Incident // its round trips grow, or have yet to return to the usual
 	unstable  *checker.Incident // the cluster has had one alarm after another
@@ -41,12 +41,12 @@ type situation struct {
 // situationOf examines a Report that lacks only its Standing.
 func situationOf(f *facts.Facts, r *checker.Report) *situation {
 	s := &situation{
-		Facts:    f,
-		report:   r,
-		lapses:   describe.Lapses(f),
-		counting: facts.FirstToReset(f),
-		dividing: describe.DividingIncident(f, r.Incidents),
-		outage:   describe.OutageIncident(f, r.Incidents),
+		Facts:     f,
+		report:    r,
+		lapses:    describe.Lapses(f),
+		counting:  facts.FirstToReset(f),
+		dividing:  describe.DividingIncident(f, r.Incidents),
+		departure: describe.DepartureIncident(f, r.Incidents),
 	}
 
 	if s.counting != nil && s.counting.Name == f.OwnName {
@@ -68,7 +68,7 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 	if k := slices.IndexFunc(r.Noted, func(i checker.Incident) bool { return i.Tolerated }); k >= 0 {
 		s.lasting = cmp.Or(s.lasting, &r.Noted[k])
 	}
-	s.unsafe = s.unsafeReason()
+	s.unsafe = facts.UnsafeReason(f, s.formsAsUsual())
 
 	return s
 }
@@ -139,31 +139,6 @@ func (s *situation) hasEnded(i *checker.Incident) bool {
 	return s.Ago(i.Warned) > 0 || facts.CutEnded(s.Facts, i)
 }
 
-// unsafeReason returns the most important symptom that the cluster is not safe, or "".
-func (s *situation) unsafeReason() checker.ReasonCode {
-	f := s.Facts
-	resetting := resettingNodes(f)
-
-	switch {
-	case slices.Contains(resetting, checker.NodeRef{Name: f.OwnName}):
-		return checker.ReasonReset
-	case f.Split != nil: // It includes the resets of other nodes.
-		return checker.ReasonSplit
-	case len(resetting) > 0:
-		return checker.ReasonReset
-	case s.inquorate():
-		return checker.ReasonNoQuorum
-	case !f.Ring.LostSince.IsZero() && !s.formsAsUsual():
-		return checker.ReasonForming
-	case len(facts.PeersWith(f, facts.Expelled)) > 0:
-		return checker.ReasonLost
-	case len(facts.PeersWith(f, facts.MemberWithoutQuorum)) > 0:
-		return checker.ReasonNoQuorum
-	}
-
-	return ""
-}
-
 // formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
 func (s *situation) formsAsUsual() bool {
 	return cmp.Or(s.threat, s.worsening) != nil && s.Ring.Forming && !s.Ring.Stuck
@@ -184,29 +159,6 @@ func (s *situation) incidentWith(condition func(checker.Incident) bool) *checker
 // ofKind returns the open incident of a kind, or nil.
 func (s *situation) ofKind(kind incident.Kind) *checker.Incident {
 	return s.incidentWith(func(i checker.Incident) bool { return i.Kind == kind })
-}
-
-// withCountdown returns the open incident that has the running countdown of a node, or nil.
-func (s *situation) withCountdown(n *checker.HANode) *checker.Incident {
-	runs := func(r incident.Reset) bool { return r.Name == n.Name && r.Running() }
-
-	return s.incidentWith(func(i checker.Incident) bool { return slices.ContainsFunc(i.Resets, runs) })
-}
-
-// resettingNodes returns the nodes whose watchdogs count down. Another node whose time is over has been reset already.
-func resettingNodes(f *facts.Facts) (nodes []checker.NodeRef) {
-	if f.HA == nil {
-		return nil
-	}
-
-	for i := range f.HA.Nodes {
-		n := &f.HA.Nodes[i]
-		if n.Counting == checker.Yes && (n.Reset == nil || n.Reset.Latest > 0 || n.Name == f.OwnName) {
-			nodes = append(nodes, checker.NodeRef{Name: n.Name})
-		}
-	}
-
-	return nodes
 }
 
 // joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring that has it.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -20,7 +21,7 @@ type State struct {
 	findings   map[string]tracked // Indexed by key.
 	Alarms     policy.Alarms      `json:",omitzero"`
 	Conditions incident.Conditions
-	Outage     incident.Outage `json:",omitzero"`
+	Outage     outage.Outage `json:",omitzero"`
 	shared     sharedParts
 }
 

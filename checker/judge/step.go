@@ -1,18 +1,21 @@
 // Package judge turns observations of a cluster into one immutable Report. It is pure: time is an argument, and there
 // are no goroutines, loggers or I/O.
 //
-// A Step has four stages. Each is a package, which imports only the earlier ones:
+// A Step has five stages. Each is a package, which imports only the earlier ones:
 //
 //  1. facts reads the Input and the last State.
 //  2. rules turns facts into findings.
-//  3. describe hands the findings to package incident, and gives each incident its figures, words and instruction.
+//  3. describe hands the findings to package incident and the danger to package outage, and gives each incident its
+//     figures, words and instruction.
 //  4. This package makes the diagnosis, and puts facts, findings and incidents into the Report.
+//  5. alerting lists what receivers should know of that Report.
 //
 // Only the first stage changes the facts.
 package judge
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge/alerting"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
@@ -33,10 +36,11 @@ func Step(prev State, in checker.Input) (State, checker.Report) {
 func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.Report {
 	drafts := rules.Apply(applied, f)
 
-	next.Incidents = describe.StepIncidents(f, &prev.Incidents, drafts)
-	next.Alarms = describe.StepAlarms(f, prev.Alarms, next.Incidents.Open)
+	next.Incidents = describe.StepIncidents(f, &prev.Incidents, drafts, describe.EntryKey(f, &prev.Outage))
+	next.Outage, next.Alarms = describe.StepOutage(f, prev.Outage, prev.Alarms, next.Incidents.Open, f.Now.Sub(prev.Incidents.At))
+	describe.Incidents(f, &prev.Incidents, &next.Incidents, &next.Outage)
 
-	conditions, aboutConditions := describe.StepConditions(f, &prev.Conditions, &next.Incidents, next.Alarms)
+	conditions, aboutConditions := describe.StepConditions(f, &prev.Conditions, &next.Incidents, &next.Outage, next.Alarms)
 	next.Conditions = conditions
 
 	findings, held := settleFindings(f, prev.findings, append(drafts, aboutConditions...), next.Incidents.Open)
@@ -45,10 +49,30 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 	report, shared := buildReport(f, &prev.shared, findings, &next.Incidents, &next.Conditions)
 	next.shared = shared
 
-	if next.Outage = describe.StepOutage(f, prev.Outage, &report); !next.Outage.Since.IsZero() {
+	if next.Outage = describe.FinishOutage(next.Outage, &report); !next.Outage.Since.IsZero() {
 		report.Outage = new(next.Outage)
-		report.Outage.Seen = nil
 	}
+	report.Alerts = alerting.List(&report, &f.Danger.Danger, impairedSenders(f))
 
 	return report
+}
+
+// impairedSenders returns the nodes that should leave the sending of messages to others. Proxmox VE's notifications need
+// /etc/pve, and an agent without Corosync cannot say who has quorum.
+func impairedSenders(f *facts.Facts) (nodes []uint32) {
+	if f.Clustered && !f.Daemon.Fresh {
+		nodes = append(nodes, f.Local.ID)
+	}
+	for _, v := range f.Views {
+		if f.Clustered && !v.Corosync {
+			nodes = append(nodes, v.Node)
+		}
+	}
+	for k := 0; f.HA != nil && k < len(f.HA.Nodes); k++ {
+		if n := &f.HA.Nodes[k]; n.Cause.OfPmxcfs() {
+			nodes = append(nodes, f.NodeID(n.Name))
+		}
+	}
+
+	return nodes
 }

@@ -83,8 +83,9 @@ type Assessment struct {
 	// The cut is then only the longest of them, and its end is not theirs.
 	CostlyGaps bool `json:"-"`
 
-	// Urged is when the place last had a reason to be urgent.
-	Urged time.Time `json:"-"`
+	// Urged is when the place last had a reason to be urgent, and Endangered when that reason was an alarm.
+	Urged      time.Time `json:"-"`
+	Endangered time.Time `json:"-"`
 }
 
 // Expected reports whether the episodes that have raised the level are expected to come again. One long cut can

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"maps"
 	"slices"
 	"time"
 )
@@ -45,46 +44,17 @@ func (a Alarms) Step(now, newest time.Time) Alarms {
 // Unstable reports whether the cluster is unstable.
 func (a Alarms) Unstable() bool { return a.Count >= UnstableFrom }
 
-// BypassKey names one thing that a message must tell in spite of all limits, such as the lost quorum of one node.
-type BypassKey string
-
 // Budget limits the messages of one agent to one receiver. The zero value is full.
 type Budget struct {
 	// Sent has the times of the messages in the last Window.
 	Sent []time.Time `json:"sent,omitempty"`
-
-	// Told has when each BypassKey was last told in that time.
-	Told map[BypassKey]time.Time `json:"told,omitempty"`
 }
 
-// Spent reports whether the agent must wait with any message that has no BypassKey to tell.
+// Spent reports whether the agent must wait with any message that is not urgent.
 func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MaxMessages }
 
-// Owes reports whether one of some keys is yet to be told. A message from before since does not count: the dangers
-// have come back since, or people were told that the danger is over.
-func (b Budget) Owes(now, since time.Time, keys []BypassKey) bool {
-	return slices.ContainsFunc(keys, func(v BypassKey) bool {
-		told, known := b.Told[v]
-
-		return !known || now.Sub(told).Abs() >= Window || told.Before(since)
-	})
-}
-
-// After returns the budget after a message that has told some keys. A message that was owed uses up no budget.
-func (b Budget) After(now, since time.Time, keys []BypassKey) Budget {
-	next := Budget{Sent: b.lately(now), Told: map[BypassKey]time.Time{}}
-	if !b.Owes(now, since, keys) {
-		next.Sent = append(next.Sent, now)
-	}
-
-	maps.Copy(next.Told, b.Told)
-	maps.DeleteFunc(next.Told, func(_ BypassKey, told time.Time) bool { return now.Sub(told).Abs() >= Window })
-	for _, v := range keys {
-		next.Told[v] = now
-	}
-
-	return next
-}
+// After returns the budget after such a message.
+func (b Budget) After(now time.Time) Budget { return Budget{Sent: append(b.lately(now), now)} }
 
 // lately returns the messages of the last Window. Times far in the future remain after a clock was set back.
 func (b Budget) lately(now time.Time) []time.Time {

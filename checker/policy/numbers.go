@@ -2,7 +2,7 @@ package policy
 
 import "time"
 
-// This file has the numbers that decide a level, a wait or a message, apart from allowances for late bulletins. Each says whether it was measured, is derived
+// This file has the numbers that decide a level, a wait or a message. Each says whether it was measured, is derived
 // from Corosync's timers, or was chosen. The table in DESIGN.md is made from these comments.
 
 // What counts as an episode.
@@ -151,9 +151,6 @@ const (
 	// NoSpareAfter is the wait of any other warning. Chosen: a switch has restarted by then.
 	NoSpareAfter = 10 * time.Minute
 
-	// ResultWithin is how long news about a cut waits for its result. Derived: two changes of the membership.
-	ResultWithin = 25 * time.Second
-
 	// ClearAfter is how long a ring must be sound for an all-clear. Chosen: the bulletins have confirmed it by then.
 	ClearAfter = 4 * time.Second
 
@@ -161,10 +158,14 @@ const (
 	// watchdog by then.
 	LastLinkClearAfter = 10 * time.Second
 
-	// StallClearAfter is how much longer it waits after a stall. Chosen: an overloaded host stalls again within that time.
+	// LineClearAfter is how long it must be sound while loss or a queue on its last link is urgent. Chosen: such a line
+	// splits the ring again within that time.
+	LineClearAfter = 30 * time.Second
+
+	// StallClearAfter is how long it must be sound after a stall. Chosen: an overloaded host stalls again within that time.
 	StallClearAfter = 30 * time.Second
 
-	// NearFence is the time left from which a countdown passes all limits. Chosen: a short cut ends before that.
+	// NearFence is the time left from which a countdown is news at once. Chosen: a short cut ends before that.
 	NearFence = 30 * time.Second
 
 	// StartsWithin is how long a new agent takes an alarm for one that may have been told. Chosen: it has read everything by then.
@@ -193,6 +194,43 @@ const (
 	UpdateEvery = 10 * time.Minute
 )
 
+// How the agents agree on one message. A bulletin usually reaches the others within 0.8 s.
+const (
+	// SeenApart is how much later than the sender of a message another node may see the same thing. Chosen: bulletins and
+	// signs lag by up to 3 s.
+	SeenApart = 5 * time.Second
+
+	// CrossedWithin is how long an all-clear of another node may be on its way while the danger comes back. Derived: two bulletins.
+	CrossedWithin = 2 * time.Second
+
+	// ListenFor is how long an agent first receives what others have sent, after its start or a pause. Derived: three bulletins.
+	ListenFor = 3 * time.Second
+
+	// StoodStill is the time between two updates that counts as such a pause. Chosen: they come several times a second.
+	StoodStill = 1500 * time.Millisecond
+
+	// StepIn is the wait for each agent that precedes this one. Derived: a call and three bulletins.
+	StepIn = 3 * time.Second
+
+	// ClaimFor is how long an agent that steps in announces its message first. Derived: one bulletin, and a second if that is lost.
+	ClaimFor = 1500 * time.Millisecond
+
+	// YieldFor is the wait for another agent that has announced the message. Chosen: most calls have ended by then.
+	YieldFor = 30 * time.Second
+
+	// EndAfter is the wait of the message about an end. Chosen: all nodes agree on it by then.
+	EndAfter = 5 * time.Second
+
+	// OverWithin is how long after an end its message is sent at the latest. Derived: EndAfter and the turns of eight agents.
+	OverWithin = 30 * time.Second
+
+	// MissedFor is how long after its end a critical incident is still sent to a receiver that has missed it. Chosen.
+	MissedFor = 24 * time.Hour
+
+	// LingerFor is how long the alert about such an incident stays open. Chosen: it has reached a person by then.
+	LingerFor = 2 * time.Minute
+)
+
 // The limits.
 const (
 	// UnstableFrom is the number of alarms within Window that make a cluster unstable. Chosen.
@@ -205,7 +243,7 @@ const (
 	// Window is the time over which alarms and messages are counted. Chosen.
 	Window = 10 * time.Minute
 
-	// VitalAfter is when a lost quorum passes all limits. Derived: that leaves half a minute to prevent a fence.
+	// VitalAfter is when a lost quorum, a lost member or a countdown is news in any phase. Derived: that leaves half a minute to prevent a fence.
 	VitalAfter = 20 * time.Second
 )
 

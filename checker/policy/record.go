@@ -165,6 +165,9 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 		if e.Cost.level() == Urgent {
 			v.Urged = instants.Later(v.Urged, e.To)
 		}
+		if e.Cost == Member {
+			v.Endangered = instants.Later(v.Endangered, e.To)
+		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -31,51 +30,21 @@ func within(now time.Time, times []time.Time) (count int) {
 	return count
 }
 
-// TestBudgetHolds: whatever is due, an agent keeps its limit, and each vital thing passes once.
+// TestBudgetHolds: whatever is due, an agent keeps its limit, and uses all of it.
 func TestBudgetHolds(t *testing.T) {
 	for seed := range uint64(50) {
 		var budget Budget
 		var sent []time.Time
-		told := map[BypassKey]time.Time{}
 
-		stream(seed, func(now time.Time, random *rand.Rand) {
-			var vital []BypassKey
-			untold := false
-			if random.IntN(5) == 0 {
-				vital = []BypassKey{BypassKey(fmt.Sprint("quorum of ", random.IntN(3)))}
-				untold = now.Sub(told[vital[0]]) >= Window
-			}
-
-			before := within(now, sent)
-			owed, allowed := budget.Owes(now, time.Time{}, vital), !budget.Spent(now)
-
-			if owed != untold {
-				t.Fatalf("seed %d: %q is owed: %v, want %v", seed, vital, owed, untold)
-			}
+		stream(seed, func(now time.Time, _ *rand.Rand) {
+			before, allowed := within(now, sent), !budget.Spent(now)
 			if allowed != (before < MaxMessages) {
 				t.Fatalf("seed %d: after %d messages one more is allowed: %v", seed, before, allowed)
 			}
-			if !owed && !allowed {
-				return
-			}
-
-			budget = budget.After(now, time.Time{}, vital)
-			for _, v := range vital {
-				told[v] = now
-			}
-			if !owed {
-				sent = append(sent, now)
+			if allowed {
+				budget, sent = budget.After(now), append(sent, now)
 			}
 		})
-	}
-}
-
-func TestAllClearRenewsWhatIsVital(t *testing.T) {
-	vital := []BypassKey{"quorum of 1"}
-	budget := Budget{}.After(epoch, time.Time{}, vital)
-
-	if now := epoch.Add(time.Minute); budget.Owes(now, time.Time{}, vital) || !budget.Owes(now, epoch.Add(time.Second), vital) {
-		t.Errorf("%+v", budget)
 	}
 }
 

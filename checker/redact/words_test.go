@@ -18,7 +18,7 @@ import (
 
 // speakers are the packages whose texts reach a report, a message or a line of a log, and those that name the keys of
 // corosync.conf.
-const speakers = `alerts alerts/message checker checker/explain checker/finding checker/risk/forecast checker/incident checker/lint
+const speakers = `alerts alerts/message checker checker/explain checker/finding checker/risk/forecast checker/incident checker/outage checker/lint
 	checker/risk/margin checker/risk/model checker/topology internal/format checker/whatif corosync corosync/ctl corosync/logs corosync/totem
 	corosync/votequorum proxmox proxmox/api proxmox/pmxcfs probe probe/counters probe/echo probe/nic probe/nic/kernel probe/route
 	probe/size probe/stamp probe/trace probe/udp cmd/quorumwatch/agent checker/risk/lines checker/history/record checker/judge checker/judge/* checker/policy

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // problem is an incident, a noted fault, or a finding that belongs to none. Its texts are clauses: a view makes
@@ -108,7 +109,7 @@ func addCountdown(list []problem, f *checker.Finding) bool {
 		return false
 	}
 
-	runs := func(r incident.Reset) bool { return r.Name == f.Subject && r.Running() }
+	runs := func(r outage.Reset) bool { return r.Name == f.Subject && r.Running() }
 	k := slices.IndexFunc(list, func(p problem) bool { return p.Incident != nil && slices.ContainsFunc(p.Incident.Resets, runs) })
 	if k >= 0 {
 		list[k].Findings = append(list[k].Findings, f)

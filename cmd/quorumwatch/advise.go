@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/lines"
 	"github.com/quorumwatch/quorumwatch/checker/view"
@@ -98,7 +99,7 @@ func (r *record) beforeFence(ctx context.Context, q *question, in whatif.Input, 
 func needsChange(r *whatif.Report) bool { return r.Answer == whatif.Change || r.Answer == whatif.Bad }
 
 // lastFence returns the newest fence of the last days, or nil. r may be nil.
-func lastFence(r *checker.Report) (last *incident.Reset) {
+func lastFence(r *checker.Report) (last *outage.Reset) {
 	const recent = 72 * time.Hour // a weekend
 
 	if r == nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -22,23 +22,23 @@ func TestAdviseAfterFence(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		ago    time.Duration
-		state  incident.ResetState
+		state  outage.ResetState
 		conf   string // of the stored trace; "": there is none
 		status whatif.Answer
 		says   string
 	}{
-		"last night":       {8 * time.Hour, incident.ResetHappened, threeNodes, whatif.Change, "record from before n3 was fenced"},
-		"last week":        {7 * 24 * time.Hour, incident.ResetHappened, threeNodes, whatif.Good, ""},
-		"prevented":        {8 * time.Hour, incident.ResetPrevented, threeNodes, whatif.Good, ""},
-		"changed since":    {8 * time.Hour, incident.ResetHappened, strings.Replace(threeNodes, "version: 3", "version: 2", 1), whatif.Good, ""},
-		"nothing was kept": {8 * time.Hour, incident.ResetPresumed, "", whatif.Good, "no record from before"},
+		"last night":       {8 * time.Hour, outage.ResetHappened, threeNodes, whatif.Change, "record from before n3 was fenced"},
+		"last week":        {7 * 24 * time.Hour, outage.ResetHappened, threeNodes, whatif.Good, ""},
+		"prevented":        {8 * time.Hour, outage.ResetPrevented, threeNodes, whatif.Good, ""},
+		"changed since":    {8 * time.Hour, outage.ResetHappened, strings.Replace(threeNodes, "version: 3", "version: 2", 1), whatif.Good, ""},
+		"nothing was kept": {8 * time.Hour, outage.ResetPresumed, "", whatif.Good, "no record from before"},
 	} {
 		at := time.Now().Add(-test.ago)
 		stored := lossyTrace(3*time.Minute, 0.05)
 		stored.Start, stored.Config = at.Add(-3*time.Minute), []byte(test.conf)
 
 		r := checker.Report{Schema: 1, At: time.Now(), Past: []checker.Incident{{
-			Key: "3", Resets: []incident.Reset{{Node: 3, Name: "n3", State: test.state, At: at}},
+			Key: "3", Resets: []outage.Reset{{Node: 3, Name: "n3", State: test.state, At: at}},
 		}}}
 		const nodes = `{"node": {"id": 1, "name": "n1"},
 			"cluster": {"nodes": [{"id": 1, "name": "n1"}, {"id": 2, "name": "n2"}, {"id": 3, "name": "n3"}]}}`

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
@@ -135,7 +135,7 @@ func (r *Recorder) mark(now time.Time, status corosync.Status, rep *checker.Repo
 	r.checkpoints.countdown = false
 	for i := range rep.Incidents {
 		x := &rep.Incidents[i]
-		if slices.ContainsFunc(x.Resets, func(c incident.Reset) bool { return c.Node == rep.Node.ID && c.Running() }) {
+		if slices.ContainsFunc(x.Resets, func(c outage.Reset) bool { return c.Node == rep.Node.ID && c.Running() }) {
 			r.checkpoints.countdown = true
 			r.open.extend(now, x.Key)
 		}

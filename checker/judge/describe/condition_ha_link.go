@@ -15,24 +15,9 @@ import (
 // This file words a link that is too bad for HA. Beside a spare that is an effect of its incident. On the last link it is
 // a condition, whose page does not depend on what that incident has sent or who has acknowledged it.
 
-// tooBadOf returns the paths of an incident that are too bad for HA.
-func tooBadOf(f *facts.Facts, i *checker.Incident) (paths []incident.Path) {
-	if i.Cause.IsLocal() || i.Silent || i.Traits().Condition {
-		return nil
-	}
-
-	for _, p := range f.Writes.TooBad {
-		if i.Place.Concerns(p) {
-			paths = append(paths, p)
-		}
-	}
-
-	return paths
-}
-
 // mayFence says when the paths of an incident fence nodes. It is empty if they are not too bad for HA.
 func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
-	paths := tooBadOf(f, i)
+	paths := i.Among(f.Writes.TooBad)
 	if len(paths) == 0 {
 		return format.Text{}
 	}
@@ -51,7 +36,7 @@ func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 // protectingHA returns the instruction of an incident with what keeps such paths from fencing nodes.
 func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) incident.Instruction {
 	switch {
-	case len(tooBadOf(f, i)) == 0:
+	case len(i.Among(f.Writes.TooBad)) == 0:
 	case len(f.Writes.Last) > 0:
 		return lastLinkInstruction(in.Target, i.Queue)
 	case f.Writes.Cure != nil && mayChangeTimers(f) && !in.Measuring:
@@ -93,20 +78,6 @@ func lastLinkInstruction(paths incident.Target, q incident.Queue) incident.Instr
 	return in
 }
 
-// lastLinkClear says that HA no longer depends on a link that is too bad for it. It is empty until the ring has settled.
-func lastLinkClear(f *facts.Facts) []format.Text {
-	if !ringSettled(f) {
-		return nil
-	}
-
-	over := format.TextOf("the danger of a fence is over")
-	if off := HALapse(f); !off.IsZero() {
-		over = format.Textf("%s: %s", over, off)
-	}
-
-	return []format.Text{over, quorumClause(f)}
-}
-
 // LastLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.
 func LastLinkExplains(f *facts.Facts, n *checker.HANode) bool {
 	return len(f.Writes.Last) > 0 && n.Cause.WaitsForRing()
@@ -130,7 +101,7 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	var queue incident.Queue
 	where := incident.Target{Kind: incident.TargetPath, Nodes: f.Refs([]uint32{path.A}), Across: f.Refs([]uint32{path.B}), Link: path.Link}
 	for k := range open {
-		if i := &open[k]; slices.Contains(tooBadOf(f, i), path) && len(i.Fault.Where.Nodes) > 0 {
+		if i := &open[k]; slices.Contains(i.Among(f.Writes.TooBad), path) && len(i.Fault.Where.Nodes) > 0 {
 			where, queue = i.Fault.Where, i.Queue
 			c.Account.add(incident.EffectSecondFault, i.Fault.Text)
 			break

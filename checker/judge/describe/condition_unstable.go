@@ -3,25 +3,13 @@ package describe
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
-	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
-
-// StepAlarms adds the newest alarm of any incident to those of the cluster.
-func StepAlarms(f *facts.Facts, prev policy.Alarms, open []checker.Incident) policy.Alarms {
-	var newest time.Time
-	for k := range open {
-		newest = instants.Later(newest, open[k].Alarm.Since())
-	}
-
-	return prev.Step(f.Now, newest)
-}
 
 // unstableConditions reports a cluster with one alarm after another, and what these have in common. Its message stands for
 // those of all its incidents.

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -21,7 +22,7 @@ type Condition struct {
 
 // StepConditions opens, continues and ends the incidents of conditions. ofRing has the incidents of paths and hosts. It
 // also returns the findings about the conditions, which are made here because each names its incident.
-func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.State, alarms policy.Alarms) (incident.Conditions, []checker.Finding) {
+func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.State, o *outage.Outage, alarms policy.Alarms) (incident.Conditions, []checker.Finding) {
 	open := ofRing.Open
 
 	present, findings := deviceConditions(f, prev, open)
@@ -50,9 +51,10 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 	for k := range next.Open {
 		i := &next.Open[k]
 		mute(f, i)
-		notePart(f, i, open)
+		if ofRing := i.Kind == incident.KindHALink || i.Kind == policy.Unstable || i.Kind == incident.KindForcedQuorum; ofRing && o.Open() && i.Warned.Equal(f.Now) {
+			i.PartOf = o.Key
+		}
 		past := pastFault(f, i)
-		i.Alarm.Summary = nil
 
 		if n := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); n >= 0 {
 			c := &present[n]
@@ -63,9 +65,6 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 		}
 
 		instruct(i, incident.Instruction{Action: incident.ActionNone})
-		if i.Kind == incident.KindHALink {
-			i.Alarm.Summary = lastLinkClear(f)
-		}
 		if !past.IsZero() {
 			describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})
 		}

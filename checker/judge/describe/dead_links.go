@@ -32,7 +32,7 @@ func deadLinksAt(f *facts.Facts, paths incident.Target, open []checker.Incident)
 		}
 
 		for p, harm := range f.Damage {
-			if harm == facts.CarriesNothing && covers(onAnyLink, p) && i.Place.Concerns(p) && facts.JoinsEnds(i, p) {
+			if harm == facts.CarriesNothing && covers(onAnyLink, p) && i.Place.Concerns(p) && i.HasSeen(p) {
 				links, since = append(links, i.Place.Link), instants.Later(since, i.Began())
 			}
 		}
@@ -69,3 +69,34 @@ func withDeadLinks(f *facts.Facts, in incident.Instruction, open []checker.Incid
 var namesDeadLinks = slices.Concat(touchesLink, []incident.Action{
 	incident.ActionRepairOtherLinks, incident.ActionLimitTraffic, incident.ActionRelieveRing,
 })
+
+// onLastLink reports whether nodes depend on the failing link of an incident, because they have no other that works.
+func onLastLink(f *facts.Facts, i *checker.Incident, open []checker.Incident) bool {
+	if !facts.FailsItsLink(f, i) || i.Silent || i.Place.Link == incident.AllLinks {
+		return false
+	}
+
+	for _, a := range i.Ends {
+		for _, b := range i.Across {
+			if a != b && otherLinksDown(f, incident.PathOf(a, b, i.Place.Link), open) {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// otherLinksDown reports whether open incidents have taken down all other links between the ends of a path.
+func otherLinksDown(f *facts.Facts, path incident.Path, open []checker.Incident) bool {
+	for _, l := range f.In.Cluster.Links {
+		down := func(o checker.Incident) bool {
+			return takesLinkDown(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
+		}
+		if l.Number != path.Link && !slices.ContainsFunc(open, down) {
+			return false
+		}
+	}
+
+	return true
+}

@@ -18,7 +18,7 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 	if tell.keepsOff(i) {
 		return ForcedInstruction(tell.Facts)
 	}
-	if n := OwnCountdown(tell.Facts, i); n != nil {
+	if n := OwnCountdown(tell.Facts, i, tell.Open); n != nil {
 		return ResetInstruction(tell.Facts, n, tell.Open)
 	}
 
@@ -38,7 +38,7 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 		in = tell.pathInstruction(i, paths, cause)
 	case facts.AwaitsRing(f):
 		return incident.Instruction{Action: incident.ActionAwaitRing}
-	case i == OutageIncident(f, tell.Open):
+	case i == DepartureIncident(f, tell.Open):
 		in = incident.Instruction{Action: incident.ActionBringBack, Target: checker.NodesTarget(facts.NonMembers(f)...)}
 		in.Reconnect = cutOffToo(f, in.Target.Nodes)
 	case facts.FaultLasts(f, i) && repaired(f, i), Divides(f, i) && facts.CutEnded(f, i):
@@ -50,7 +50,7 @@ func (tell Describer) instruction(i *checker.Incident, paths incident.Target) in
 	default:
 		in = tell.pathInstruction(i, paths, cause)
 	}
-	in.Saves, in.Deadline = avoidableResets(f, i)
+	in.Saves, in.Deadline = avoidableResets(f, i, tell.Open)
 
 	return in
 }
@@ -66,7 +66,7 @@ func (tell Describer) keepsOff(i *checker.Incident) bool {
 		return i.Place.Separates(n.ID, f.Local.ID) || slices.Contains(i.Lost, n.ID)
 	}
 
-	return Divides(f, i) || i == OutageIncident(f, tell.Open) || slices.ContainsFunc(facts.NonMembers(f), outside)
+	return Divides(f, i) || i == DepartureIncident(f, tell.Open) || slices.ContainsFunc(facts.NonMembers(f), outside)
 }
 
 // Cautious adds the warning against `pvecm expected` to any instruction on a node without quorum. That command is what

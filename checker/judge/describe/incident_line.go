@@ -36,29 +36,10 @@ func hasFigure(i *checker.Incident) bool {
 // besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
 // begins like that.
 func besideLine(i *checker.Incident) bool {
-	bad := func(p incident.Path) bool { return facts.JoinsEnds(i, p) }
+	bad := func(p incident.Path) bool { return i.HasSeen(p) }
 	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
 
 	return known && !slices.ContainsFunc(i.Line.Paths, bad)
-}
-
-// standsBy reports whether the incident is a slow fault that has cost no member, and does not explain a split. Either its line
-// does what it always does, or the split runs elsewhere.
-func standsBy(f *facts.Facts, i *checker.Incident) bool {
-	return len(i.Lost) == 0 && !i.NoQuorum && (i.Usual(f.Now) || splitsElsewhere(f, i))
-}
-
-// splitsElsewhere reports whether one side of the present split has nodes at both ends of a slow fault. Its paths still hold that
-// side together.
-func splitsElsewhere(f *facts.Facts, i *checker.Incident) bool {
-	slow := i.Cause.IsLossOrDelay() || i.Verdict.Kind == policy.Gap
-	if f.Split == nil || !f.Split.Transitive || !slow || i.Place.Inside {
-		return false
-	}
-
-	return slices.ContainsFunc(f.Split.Partitions, func(side checker.Partition) bool {
-		return slices.ContainsFunc(side.Nodes, func(n checker.NodeRef) bool { return i.Place.Separates(n.ID, side.Nodes[0].ID) })
-	})
 }
 
 // lineFault describes paths by their Line. It returns false if that does not say what they do.
@@ -204,7 +185,7 @@ func mitigationOf(f *facts.Facts, i *checker.Incident) *incident.Mitigation {
 		return nil
 	case passingGaps(i) && i.Line == nil:
 		return f.LossAnalysis.GapMitigation
-	case i.Silent, cutAcross(f, i) && !standsBy(f, i):
+	case i.Silent, cutAcross(f, i) && !i.StandsBy(f.Now, f.Division):
 		return nil
 	case incident.HeldUp(i) && i.Line == nil:
 		return f.LossAnalysis.GapMitigation

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -64,7 +65,7 @@ func whyMuted(f *facts.Facts, i *checker.Incident) (why, by string) {
 		return checker.MutedByAcknowledgement + ": " + reason, checker.MutedByAcknowledgement
 	}
 
-	resets := slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.State != incident.ResetPrevented })
+	resets := slices.ContainsFunc(i.Resets, func(r outage.Reset) bool { return r.State != outage.ResetPrevented })
 	muting := i.Traits().Muting
 	if muting == incident.MutedNever || i.NoQuorum || resets || i.Forced() {
 		return "", ""

@@ -78,7 +78,7 @@ func nextPortFull(f *facts.Facts, i *checker.Incident) bool {
 		return false
 	}
 
-	full := fullPorts(f, i.Place.Link)
+	full := f.FullPorts(i.Place.Link)
 
 	return len(full) > 0 && !slices.Contains(full, i.Queue.Node.ID) && !slices.ContainsFunc(full, i.Place.Has)
 }
@@ -93,21 +93,6 @@ func silentAcross(f *facts.Facts, i *checker.Incident) bool {
 	}
 
 	return cutAcross(f, i) && !slices.ContainsFunc(f.Paths, mayBeQueue)
-}
-
-// fullPorts returns the nodes whose own ports are full, on one link or on any.
-func fullPorts(f *facts.Facts, link int) (nodes []uint32) {
-	counts := func(number int) bool { return link == incident.AllLinks || number == link }
-
-	if slices.ContainsFunc(f.Paths, func(p *facts.Path) bool { return p.Queue.AtPort() && counts(p.Obs.Link) }) {
-		nodes = append(nodes, f.Local.ID)
-	}
-	for _, v := range f.Views {
-		if f.Current(v) && slices.ContainsFunc(v.Queues, func(q mesh.Queue) bool { return q.Own && counts(q.Link) }) {
-			nodes = append(nodes, v.Node)
-		}
-	}
-	return nodes
 }
 
 // preferred reports whether knet, in passive mode, uses a link while all work. It does not leave a link for being slow.

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -14,7 +15,7 @@ import (
 // This file adds countdowns and resets to the texts of incidents.
 
 // countingNode returns the node of a countdown that runs, or nil.
-func countingNode(f *facts.Facts, r *incident.Reset) *checker.HANode {
+func countingNode(f *facts.Facts, r *outage.Reset) *checker.HANode {
 	if f.HA == nil || !r.Running() {
 		return nil
 	}
@@ -24,11 +25,16 @@ func countingNode(f *facts.Facts, r *incident.Reset) *checker.HANode {
 	return nil
 }
 
+// countsDown reports whether an incident explains a countdown that runs.
+func countsDown(open incident.Open, i *checker.Incident) bool {
+	return slices.ContainsFunc(open.ResetsOf(i), func(r outage.Reset) bool { return r.Running() })
+}
+
 // OwnCountdown returns the node of an incident that a fault of its own is about to reset. It returns nil if the repair
 // of the network prevents all resets.
-func OwnCountdown(f *facts.Facts, i *checker.Incident) *checker.HANode {
-	for k := range i.Resets {
-		n := countingNode(f, &i.Resets[k])
+func OwnCountdown(f *facts.Facts, i *checker.Incident, open incident.Open) *checker.HANode {
+	for _, r := range open.ResetsOf(i) {
+		n := countingNode(f, &r)
 		if n != nil && (checker.CauseWords(n.Cause).Fault != incident.Unknown || i.Cause.IsLocal()) {
 			return n
 		}
@@ -87,7 +93,7 @@ func ringRestored(f *facts.Facts, open []checker.Incident) bool {
 
 // avoidableResets returns the nodes whose resets the repair of an incident may still prevent, and the earliest of their
 // deadlines. If this side of a cut counts down, these are its own nodes, whichever incident has their countdowns.
-func avoidableResets(f *facts.Facts, i *checker.Incident) (nodes []checker.NodeRef, deadline *checker.Seconds) {
+func avoidableResets(f *facts.Facts, i *checker.Incident, open incident.Open) (nodes []checker.NodeRef, deadline *checker.Seconds) {
 	if f.HA == nil {
 		return nil, nil
 	}
@@ -97,8 +103,8 @@ func avoidableResets(f *facts.Facts, i *checker.Incident) (nodes []checker.NodeR
 		threatened, _ = facts.CountdownsAmong(f, f.Split.Partitions[0].Nodes)
 	}
 	if len(threatened) == 0 {
-		for k := range i.Resets {
-			if r := &i.Resets[k]; r.Running() {
+		for _, r := range open.ResetsOf(i) {
+			if r.Running() {
 				threatened = append(threatened, checker.NodeRef{ID: r.Node, Name: r.Name})
 			}
 		}
@@ -148,14 +154,15 @@ func (tell Describer) withResets(i *checker.Incident, a account) account {
 func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.Effect {
 	var running, ended account
 	var counting int
-	var down []incident.Reset
+	var down []outage.Reset
 
 	// A countdown that has ended well does not describe a Corosync that has stopped again.
 	stoppedAgain := i.Cause == incident.Corosync && facts.FaultLasts(tell.Facts, i) && !Revived(tell.Facts, i)
 
-	for k, r := range slices.Backward(i.Resets) {
+	resets := tell.Open.ResetsOf(i)
+	for k, r := range slices.Backward(resets) {
 		n := countingNode(tell.Facts, &r)
-		newest := !slices.ContainsFunc(i.Resets[k+1:], func(x incident.Reset) bool { return x.Node == r.Node })
+		newest := !slices.ContainsFunc(resets[k+1:], func(x outage.Reset) bool { return x.Node == r.Node })
 
 		switch {
 		case n != nil && (ofNode || !tell.outcomeAnnounces(i, n)):
@@ -167,7 +174,7 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 		case r.WentDown():
 			ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
 			down = append(down, r)
-		case r.State == incident.ResetPrevented && ofNode && newest && !stoppedAgain:
+		case r.State == outage.ResetPrevented && ofNode && newest && !stoppedAgain:
 			if mayBeFenced(tell.Facts, r.Node, r.Since) {
 				ended.add(incident.EffectReset, format.TextOf(r.Counted()))
 			} else {
@@ -200,7 +207,7 @@ func moreNodes(n int, state string) format.Text {
 }
 
 // guestsWent returns the clause about the guests of nodes that went down, if they had any.
-func guestsWent(down []incident.Reset) format.Text {
+func guestsWent(down []outage.Reset) format.Text {
 	guests, restarted := 0, 0
 	for _, r := range down {
 		guests += r.Guests

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -15,7 +16,7 @@ import (
 // A Describer words the incidents of paths and hosts. What it says about one can depend on the others.
 type Describer struct {
 	*facts.Facts
-	Open []checker.Incident
+	Open incident.Open
 }
 
 // account describes an incident on these paths, or on its nodes: what is broken, its effects, and what explains it.
@@ -196,7 +197,7 @@ func silentAfterDelay(i *checker.Incident) bool {
 // silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look
 // the same. It blames neither them nor the network.
 func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (fault incident.Fault, ok bool) {
-	divided := Divides(f, i) && f.Split.Transitive || !facts.FaultLasts(f, i) && i.Result.Fate != "" && i.Result.Fate != incident.ResultUnsettled
+	divided := Divides(f, i) && f.Split.Transitive || !facts.FaultLasts(f, i) && (i.Result.Fate != "" && i.Result.Fate != outage.ResultUnsettled || i.PartOf != "" && !i.Split.IsZero())
 	divided = divided || f.Split == nil && allUnseen(f, where.Nodes)
 	if !divided || i.Cause != incident.Cut || where.Link != incident.AllLinks || len(where.Across) == 0 {
 		return fault, false
@@ -284,17 +285,7 @@ func (tell Describer) outcomeAcross(i *checker.Incident) format.Text {
 }
 
 // Divides reports whether the incident lies between this node and another side, or between members that cannot agree on a ring.
-func Divides(f *facts.Facts, i *checker.Incident) bool {
-	if f.Split == nil || i.Resting() || standsBy(f, i) {
-		return false
-	}
-
-	across := func(n checker.NodeRef) bool {
-		return i.Place.Separates(n.ID, f.Local.ID) || slices.Contains(i.Lost, n.ID)
-	}
-	far := slices.ContainsFunc(f.Split.Partitions[1:], func(p checker.Partition) bool { return slices.ContainsFunc(p.Nodes, across) })
-	return far || slices.ContainsFunc(f.DeadPairs, func(p facts.Pair) bool { return i.Place.Separates(p[0], p[1]) })
-}
+func Divides(f *facts.Facts, i *checker.Incident) bool { return i.Divides(f.Now, f.Division) }
 
 // cutAcross reports whether probes show a cut between this node and the other side of an incident.
 func cutAcross(f *facts.Facts, i *checker.Incident) bool {
@@ -313,4 +304,22 @@ func noteStall(f *facts.Facts, i *checker.Incident) {
 			i.OnlyCorosync = facts.OnlyCorosyncStalled(v)
 		}
 	}
+}
+
+// removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which
+// still have the names.
+func removedAccount(f *facts.Facts, i *checker.Incident) account {
+	a := account{Fault: i.Fault, reason: i.Reason}
+	a.Fault.Text = a.Fault.Past
+
+	where := i.Fault.Where
+	gone := slices.DeleteFunc(slices.Concat(where.Nodes, where.Across), func(n checker.NodeRef) bool { return f.Node(n.ID) != nil })
+
+	if len(gone) > 0 {
+		a.add(incident.EffectOther, format.Textf("%s removed from the cluster", facts.NamesWithVerb(gone, "was", "were")))
+	} else if i.Place.Link != incident.AllLinks {
+		a.add(incident.EffectOther, format.Textf("link %d was removed from the cluster", i.Place.Link))
+	}
+
+	return a
 }

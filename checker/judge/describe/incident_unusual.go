@@ -20,7 +20,7 @@ func aboutRise(i *checker.Incident) bool {
 
 	loaded := i.Queue.AtPort() || i.Queue.Task != ""
 	builtUp := i.Cause == incident.Delay && i.Probes.Lost == 0 && rise.Gradual() && !loaded
-	costsNothing := i.Verdict.Level <= policy.Unusual && i.TokenLosses == 0 && len(i.Alarm.Starts) == 0
+	costsNothing := i.Verdict.Level <= policy.Unusual && i.TokenLosses == 0 && !i.Alarmed()
 
 	return builtUp || costsNothing && (i.Unusual != nil || i.Queue.Longest == 0 && (i.Line == nil || i.LineWasRise()))
 }

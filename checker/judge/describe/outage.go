@@ -8,179 +8,199 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file makes one outage of the incidents that have an alarm, and words its fences.
+// This file joins the outage, which follows the facts, with the incidents that explain it.
 
-// StepOutage returns the next Outage, given the Report of this Step.
-func StepOutage(f *facts.Facts, prev incident.Outage, r *checker.Report) incident.Outage {
-	o := prev.Step(incident.OutageInput{
-		Now:      f.Now,
-		Open:     r.Incidents,
-		Starting: f.Ago(f.Started) < policy.StartsWithin,
-		Decided:  r.Decided(),
-		Loses:    facts.LacksQuorum(f) || f.Split != nil && slices.Contains(f.Split.Loses, r.Node),
+// EntryKey returns the key of the incident that an outage keeps critical in this Step, or "".
+func EntryKey(f *facts.Facts, prev *outage.Outage) string {
+	switch {
+	case prev.Lasts():
+		return prev.Key
+	case f.Danger.Has(outage.BadLastLink):
+		return f.Unrest.Line
+	}
 
-		FateUnknown: facts.FateUnknown(f, prev.Alarm),
-	})
+	return ""
+}
+
+// StepOutage returns the next Outage and the alarms of the cluster. It stores the toll in the entry, and marks the parts.
+func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open incident.Open, passed time.Duration) (outage.Outage, policy.Alarms) {
+	cause := causeOfDanger(f, open)
+
+	var entry *checker.Incident
 	if o.Open() {
-		o.Summary = FenceClauses(f, o.Fences)
+		entry = open.WithKey(o.Key)
+	}
+	if cause != nil && (entry == nil || entry != cause && o.Superseded(f.Now, &f.Danger.Danger)) {
+		if !o.Open() || entry != nil {
+			o = outage.Begin(f.Now, &f.Danger.Danger)
+		}
+		entry = cause
+	}
+
+	storeResets(f, open, entry)
+	if entry == nil || !o.Lasts() && entry.Severity < checker.Critical && cause == nil {
+		if o.Open() {
+			o = o.End(f.Now)
+		}
+		return o, alarms.Step(f.Now, o.Alarm)
+	}
+
+	o.Key, entry.PartOf = entry.Key, ""
+	markParts(f, &o, open)
+	storeResults(f, open, entry, passed)
+
+	o, alarms = o.Step(outage.Input{
+		Now:      f.Now,
+		Danger:   f.Danger.Danger,
+		Toll:     &entry.Toll,
+		Cause:    explanation(f, open, entry, cause),
+		Starting: f.Ago(f.Started) < policy.StartsWithin,
+		Unjudged: facts.LastLinkUnjudged(f, o.Alarm),
+	}, alarms)
+
+	entry.StoreAlarm(f.Now, entry.Alarm.After(&o))
+	o.Summary = FenceClauses(f, o.Fences)
+
+	return o, alarms
+}
+
+// causeOfDanger returns the incident that explains the newest threat, or nil. A bad line explains all that happens on it.
+func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident) {
+	if len(f.Danger.Threats) == 0 {
+		return nil
+	}
+
+	for k := range open {
+		if i := &open[k]; i.Endangers(f.Now) && (cause == nil || i.Began().After(cause.Began())) {
+			cause = i
+		}
+	}
+	if line := open.WithKey(f.Unrest.Line); line != nil && (cause != nil || f.Danger.Has(outage.BadLastLink)) {
+		cause = line
+	}
+	if cause == nil {
+		return nil
+	}
+
+	return cmp.Or(open.WithKey(cause.PartOf), cause)
+}
+
+// explanation returns what the incidents say about the danger. cause may be nil.
+func explanation(f *facts.Facts, open incident.Open, entry, cause *checker.Incident) outage.Cause {
+	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: staysUrgent(f, entry)}
+	if cause != nil {
+		c.Since = cause.Began()
+	}
+
+	return c
+}
+
+func hostsStall(open []checker.Incident) bool {
+	return slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Cause == incident.Stall && i.Severity >= checker.Warning })
+}
+
+// staysUrgent reports whether an incident is loss or a queue on the last link that still costs tokens all the time.
+func staysUrgent(f *facts.Facts, i *checker.Incident) bool {
+	return i.Cause.IsLossOrDelay() && i.Verdict.ActiveLevel == policy.Urgent && f.FaultyLastLink
+}
+
+// storeResets stores each countdown in the entry that has it, and a new one in that of the present outage, which may be nil.
+func storeResets(f *facts.Facts, open incident.Open, entry *checker.Incident) {
+	for k := range f.Resets {
+		r := &f.Resets[k].Reset
+
+		holder := open.Holder(r)
+		switch {
+		case holder != nil:
+		case r.Running() && open.Explaining(r.Node) != nil:
+			holder = entry
+		case r.Fenced(): // Only the node itself has told of it.
+			holder = open.Alarmed(r.At)
+		}
+		if holder != nil {
+			holder.StoreReset(f.Now, *r)
+		}
+	}
+}
+
+// markParts notes the incidents that explain an outage: its entry, and those of the ring that it has made critical.
+func markParts(f *facts.Facts, o *outage.Outage, open incident.Open) {
+	fresh := o.Phase != outage.PhaseRecovered && f.Within(cmp.Or(o.At, o.Since), policy.Calm)
+
+	for k := range open {
+		i := &open[k]
+
+		critical := i.Severity == checker.Critical && (fresh || i.Warned.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since))
+		deadSpare := i.Silent && slices.ContainsFunc(f.Writes.Last, func(p incident.Path) bool { return i.Place.Separates(p.A, p.B) })
+		explains := i.Endangers(f.Now) || critical || deadSpare || i.HasKey(f.Unrest.Line) && len(f.Danger.Threats) > 0
+
+		if explains && i.Key != o.Key && !i.Alarm.Raised() && open.WithKey(i.PartOf) == nil {
+			i.PartOf = o.Key
+		}
+		noteMember(o, i, open)
+	}
+}
+
+// noteMember adds the entry of an outage or one of its parts to its keys.
+func noteMember(o *outage.Outage, i *checker.Incident, open incident.Open) {
+	if entry := open.WithKey(i.PartOf); entry != nil {
+		i.PartOf = entry.Key
+	}
+	if (i.Key == o.Key || i.PartOf == o.Key) && !slices.Contains(o.Keys, i.Key) {
+		o.Keys = append(slices.Clip(o.Keys), i.Key)
+	}
+}
+
+// releasePart makes a part a fault of its own if it goes on after its outage.
+func releasePart(f *facts.Facts, o *outage.Outage, i *checker.Incident, open incident.Open) {
+	entry := open.WithKey(i.PartOf)
+	over := entry == nil || !o.Open() && entry.Severity < checker.Critical
+
+	if i.PartOf != "" && over && facts.FaultLasts(f, i) && !i.Traits().Condition {
+		i.PartOf = ""
+	}
+}
+
+// FinishOutage adds the conditions of a Report that belong to an open outage, and chooses the incident that shows its news.
+func FinishOutage(o outage.Outage, r *checker.Report) outage.Outage {
+	if !o.Open() {
+		return o
+	}
+
+	open := incident.Open(r.Incidents)
+	for k := range open {
+		noteMember(&o, &open[k], open)
+	}
+
+	o.About = o.Key
+	if i := shows(&o, r); i != nil && slices.Contains(o.Keys, i.Key) {
+		o.About = i.Key
 	}
 
 	return o
 }
 
-// notePart marks an incident that belongs to the outage of a bad line: it has become critical by that line, or is the dead
-// link that has left the ring to it. A fault of a node's own services or disk does not belong to it.
-func notePart(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
-	line := f.Unrest.Line
-	outlives := !slices.ContainsFunc(open, func(o checker.Incident) bool { return o.HasKey(i.PartOf) }) && !i.Traits().Condition
-	if i.HasKey(line) || i.PartOf != "" && outlives && facts.FaultLasts(f, i) {
-		i.PartOf = ""
-		return
-	}
+// shows returns the incident whose words tell the news of an outage best, or nil if those of its entry do.
+func shows(o *outage.Outage, r *checker.Report) *checker.Incident {
+	open := incident.Open(r.Incidents)
 
-	ofRing := i.Kind == incident.KindHALink || i.Kind == policy.Unstable || !i.Traits().Condition && !i.Cause.IsLocal()
-	deadSpare := i.Silent && slices.ContainsFunc(f.Writes.Last, func(p incident.Path) bool { return i.Place.Separates(p.A, p.B) })
-
-	if ofRing && (i.Alarming() || deadSpare) && facts.FaultLasts(f, i) {
-		i.PartOf = cmp.Or(i.PartOf, line)
-	}
-}
-
-// withoutFenced leaves out the silence of the nodes that a bad line has fenced, and of those that a cut has fenced on this
-// side. That silence is only an effect of the same fault.
-func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
-	for k := range f.Resets {
-		r := &f.Resets[k]
-		holder := prev.Holder(&r.Reset)
-		if holder == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
-			continue
+	switch o.Phase {
+	case outage.PhaseUnstable:
+		return open.WithKey(policy.Unstable)
+	case outage.PhaseLastLink:
+		return open.WithKey(incident.KindHALink.Traits().Key)
+	case outage.PhaseDanger, outage.PhaseSplit:
+		if i := open.Explaining(o.Detail.Counting); i != nil {
+			return i
 		}
-
-		onThisSide := holder.Cause == incident.Cut && !f.Daemon.Quorate() && !holder.Place.Separates(f.Local.ID, r.Node)
-		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
-			isEffect := holder.Slow() || onThisSide && !holder.Place.Separates(x.Path.A, x.Path.B)
-
-			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
-		})
-	}
-
-	return symptoms
-}
-
-// FencesOf returns the fences that keep these nodes away. It returns nil unless there is one for each node.
-func FencesOf(f *facts.Facts, nodes []checker.NodeRef) (fences []incident.Reset) {
-	for _, n := range nodes {
-		k := slices.IndexFunc(f.Resets, func(r facts.ResetState) bool { return r.Node == n.ID && r.Fenced() && !r.Back })
-		if k < 0 {
-			return nil
-		}
-		fences = append(fences, f.Resets[k].Reset)
-	}
-
-	return fences
-}
-
-// FenceClauses says who was fenced and when, and then what has become of their guests, if they had any.
-func FenceClauses(f *facts.Facts, fences []incident.Reset) []format.Text {
-	if len(fences) == 0 {
-		return nil
-	}
-
-	return slices.DeleteFunc([]format.Text{fenceClause(f, fences), guestsClause(f, fences), uncountedClause(f, fences)}, format.Text.IsZero)
-}
-
-func fenceClause(f *facts.Facts, fences []incident.Reset) format.Text {
-	var nodes []checker.NodeRef
-	first, last := fences[0].At, fences[0].At
-	certain, observed := true, true
-
-	for _, r := range fences {
-		if node := (checker.NodeRef{ID: r.Node, Name: r.Name}); !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
-		if r.At.Before(first) {
-			first = r.At
-		}
-		if r.At.After(last) {
-			last = r.At
-		}
-		certain, observed = certain && r.State == incident.ResetHappened, observed && r.Observed
-	}
-
-	when := "at " + first.Format(time.TimeOnly)
-	if last.Sub(first) > policy.FencesTogether {
-		when = "between " + first.Format(time.TimeOnly) + " and " + last.Format(time.TimeOnly)
-	}
-
-	who := facts.GroupOf(f, nodes)
-	if !observed && !certain {
-		return format.Textf("%s %s probably fenced %s, unless %s off", who, who.Verb("was", "were"), when, who.Verb("it was", "they were"))
-	}
-
-	return format.Textf("%s %s%s fenced %s", who, who.Verb("was", "were"), checker.HedgeWord(!certain), when)
-}
-
-// uncountedClause names the fenced nodes whose guests are missing in guestsClause, if there are any.
-func uncountedClause(f *facts.Facts, fences []incident.Reset) format.Text {
-	var nodes []checker.NodeRef
-	guests := "guests"
-	for _, r := range fences {
-		if node := (checker.NodeRef{ID: r.Node, Name: r.Name}); r.GuestsUnknown && !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
-		if r.GuestsUnknown && r.Guests > 0 {
-			guests = "other guests"
-		}
-	}
-	if len(nodes) == 0 {
-		return format.Text{}
-	}
-
-	slices.SortFunc(nodes, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
-
-	return format.Textf("it is unknown which %s ran on %s", guests, checker.ListNodes(nodes))
-}
-
-func guestsClause(f *facts.Facts, fences []incident.Reset) format.Text {
-	guests, awaited := 0, 0
-	var again []incident.Restart
-	for _, r := range fences {
-		guests, awaited, again = guests+r.Guests, awaited+r.Awaited, append(again, r.Again...)
-	}
-
-	var hosts []checker.NodeRef
-	for _, g := range again {
-		if host := (checker.NodeRef{ID: f.NodeID(g.Node), Name: g.Node}); !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
+		if r.Standing != nil {
+			return open.WithKey(r.Standing.Incident)
 		}
 	}
 
-	down := guests - len(again)
-	runs := format.Textf("%s %s again", format.Count(len(again), "guest"), format.Plural(len(again), "runs", "run"))
-	switch where := facts.GroupOf(f, hosts); where.Kind {
-	case incident.TargetAllNodes:
-	case incident.TargetSite:
-		runs = format.Textf("%s in %s", runs, where)
-	default:
-		runs = format.Textf("%s on %s", runs, where)
-	}
-
-	switch {
-	case guests == 0:
-		return format.Text{}
-	case down <= 0:
-		return runs
-	case !f.Daemon.Quorate():
-		return format.Textf("%s went down, and this side cannot see whether HA has restarted any", format.Count(guests, "guest"))
-	case len(again) > 0:
-		return format.Textf("%s, and %d %s still down", runs, down, format.Plural(down, "is", "are"))
-	case awaited > 0:
-		return format.Textf("%s %s down, and HA has yet to restart %d of them", format.Count(down, "guest"), format.Plural(down, "is", "are"), awaited)
-	}
-
-	return format.Textf("%s %s still down", format.Count(down, "guest"), format.Plural(down, "is", "are"))
+	return nil
 }

@@ -1,6 +1,7 @@
 package describe
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -9,26 +10,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// StepIncidents turns the findings of this instant and the peers' bulletins into incidents.
-func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Finding) incident.State {
-	e := evidence(f, drafts)
-	e.Symptoms = withoutFenced(f, prev, e.Symptoms)
-	next := prev.Step(e)
+// StepIncidents turns the findings of this instant and the peers' bulletins into incidents. entry is the result of EntryKey.
+func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Finding, entry string) incident.State {
+	e := facts.Evidence(f, prev.Open)
+	e.Symptoms, e.Entry = withoutFenced(f, prev, symptoms(f, drafts)), entry
 
-	if i := DividingIncident(f, next.Open); i != nil {
-		followResult(f, i, next.Open, f.Now.Sub(prev.At))
-	}
+	return prev.Step(e)
+}
 
-	// A forced quorum has an incident of its own, and nodes that boot one after the other need no message.
-	if i := OutageIncident(f, next.Open); i != nil && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, NeverSeen)) == 0 {
-		noteSideResult(f, i, next.Open)
-	}
-
+// Incidents gives the incidents of this Step their figures, their words and their instructions.
+func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
 	tell := Describer{f, next.Open}
 	for k := range next.Open {
 		i := &next.Open[k]
@@ -38,9 +35,7 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 			continue
 		}
 
-		shareSideResult(f, i)
 		followQueue(f, i)
-
 		noteStall(f, i)
 		where := located(f, i, pathsTarget(f, i))
 		if ofOtherFault := f.Split != nil && !facts.FaultLasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
@@ -49,116 +44,28 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 		followFigure(f, i, where)
 		describe(i, tell.withResets(i, tell.account(i, where)))
 		instruct(i, withDeadLinks(f, Cautious(f, tell.instruction(i, where)), next.Open))
-		noteOtherSide(f, i, next.Open)
-		i.Result.Cost = costOf(f, i)
-		i.Alarm.Summary = allClear(f, i)
 		mute(f, i)
-		notePart(f, i, next.Open)
-		if i.Split.IsZero() && len(i.Lost) > 0 && Divides(f, i) && f.Split.Happened {
-			i.Split = f.Split.Since
+		releasePart(f, o, i, next.Open)
+		noteSplit(f, i, next.Open)
+
+		if i.Alarm.Raised() {
+			noteOtherSide(f, i, next.Open)
+			i.Result.Cost, i.Alarm.Summary = costOf(f, i), allClear(f, o, i)
 		}
 	}
 	describeLasting(prev.Lasting, next.Lasting)
-
-	return next
 }
 
-// evidence returns the facts as package incident reads them.
-func evidence(f *facts.Facts, drafts []checker.Finding) incident.Evidence {
-	e := incident.Evidence{
-		Now:     f.Now,
-		Local:   f.Local.ID,
-		Links:   len(f.In.Cluster.Links),
-		Quorate: f.Daemon.Quorate(),
-		Settled: ringSettled(f),
-
-		GapPasses:   f.CutAfter,
-		Reformed:    f.Ring.Repeats[0].Equal(f.Now),
-		BadLine:     f.Unrest.Line,
-		Unjoined:    f.Daemon.NotRunning(),
-		UnprobedFor: facts.UnprobedFor(f),
-
-		Symptoms:     symptoms(f, drafts),
-		Costs:        costs(f),
-		Changes:      f.RouteChanges,
-		Peers:        facts.PeerIncidents(f),
-		Countdowns:   facts.Countdowns(f),
-		LossAnalysis: f.LossAnalysis,
-		Periods:      f.In.Periods,
-		Raised:       f.Raised,
-		FailingLoss:  f.In.FailingLoss,
-		LastSpare:    func(i *checker.Incident) bool { return facts.OnLastSpare(f, i) },
-		TooBadForHA:  func(i *checker.Incident) bool { return len(tooBadOf(f, i)) > 0 },
-		FullPorts:    func(link int) []uint32 { return fullPorts(f, link) },
-
-		Name:    f.NodeName,
-		Pair:    f.Pair,
-		Carried: func(p incident.Path) time.Time { return carried(f, p) },
-		Absent:  func(node uint32) bool { return absent(f, node) },
-		Divides: func(i *checker.Incident) bool { return Divides(f, i) },
-		Danger:  func(i *checker.Incident, _ []checker.Incident) string { return danger(f, i) },
-		Site: func(node uint32) string {
-			if n := f.Node(node); n != nil {
-				return n.Site
-			}
-			return ""
-		},
-		Members: func(site string) []uint32 {
-			var out []uint32
-			for i := range f.Nodes {
-				if n := &f.Nodes[i]; n.Site == site {
-					out = append(out, n.ID)
-				}
-			}
-			return out
-		},
-		Outlook: func(key string) *incident.Outlook {
-			expected := f.In.Expected[key]
-			if expected == nil || !expected.Enough {
-				return nil
-			}
-			return &incident.Outlook{TokenLoss: expected.TokenLoss, Split: expected.Split, QuorumLoss: expected.QuorumLoss}
-		},
+// noteSplit notes when the cut began with which an incident first divided the cluster, there and in the entry of its outage.
+func noteSplit(f *facts.Facts, i *checker.Incident, open incident.Open) {
+	if !i.Split.IsZero() || len(i.Lost) == 0 || !Divides(f, i) || !f.Split.Happened {
+		return
 	}
 
-	for i := range f.Nodes {
-		e.Nodes = append(e.Nodes, f.Nodes[i].ID)
+	i.Split = f.Split.Since
+	if entry := open.WithKey(i.PartOf); entry != nil {
+		entry.Split = cmp.Or(entry.Split, i.Split)
 	}
-	for _, link := range f.In.Cluster.Links {
-		e.LinkNumbers = append(e.LinkNumbers, link.Number)
-	}
-	return e
-}
-
-// carried returns when a probe on a path was last answered, according to the running agent at either end. It is zero if
-// neither has had an answer.
-func carried(f *facts.Facts, p incident.Path) time.Time {
-	var newest time.Time
-	note := func(at time.Time) {
-		if at.After(newest) {
-			newest = at
-		}
-	}
-
-	for _, path := range f.Paths {
-		if path.Obs.Summary.EverHeard && f.Edge(path) == p {
-			note(f.Now.Add(-path.Gap))
-		}
-	}
-
-	for _, v := range f.Views {
-		if v.Node != p.A && v.Node != p.B {
-			continue
-		}
-		for k := range v.Paths {
-			theirs := &v.Paths[k]
-			heard := theirs.State != mesh.Unknown && (theirs.Gap == 0 || theirs.SilentFor > 0)
-			if heard && incident.PathOf(v.Node, theirs.Node, theirs.Link) == p {
-				note(v.At.Add(-theirs.Gap))
-			}
-		}
-	}
-	return newest
 }
 
 // symptoms returns all present faults: the findings about paths and hosts here, and what the peers report of theirs.
@@ -265,40 +172,6 @@ func mayLackCorosync(f *facts.Facts, node uint32) bool {
 	}
 
 	return f.In.Status.Daemon == corosync.DaemonStopped
-}
-
-// absent reports whether a node is not in the membership. Until a running Corosync has answered, the last known state counts.
-func absent(f *facts.Facts, node uint32) bool {
-	if member := f.Daemon.Member(node); member != checker.Unknown {
-		return member == checker.No
-	}
-	switch f.In.Status.Daemon {
-	case corosync.DaemonUnknown, corosync.DaemonStarting, corosync.DaemonRunning:
-		return slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return p.Node.ID == node && p.State.Member == checker.No })
-	}
-	return false
-}
-
-// costs returns what the ring has lost since the last Step.
-func costs(f *facts.Facts) []incident.Cost {
-	var out []incident.Cost
-	if f.Daemon.TokenLost {
-		out = append(out, incident.Cost{At: f.Daemon.LostAt})
-	} else if f.Ring.LostSince.Equal(f.Now) && f.Daemon.SeenBefore && len(facts.NonMembers(f)) == 0 { // The token also rests while a node joins.
-		out = append(out, incident.Cost{At: f.Now})
-	}
-	for _, p := range f.Peers {
-		if p.JustLost || p.LostEarlier && p.Lost() {
-			out = append(out, incident.Cost{At: f.Now, Node: p.Node.ID})
-		}
-	}
-	if f.Shutdown.FaultAt.Equal(f.Now) {
-		out = append(out, incident.Cost{At: f.Shutdown.LostAt, Quorum: true})
-	}
-	if f.Ring.Stuck {
-		out = append(out, incident.Cost{At: f.Now, Unsettled: true})
-	}
-	return out
 }
 
 // IncidentOf returns the key of the incident that a finding belongs to, or "".

@@ -75,6 +75,9 @@ type Facts struct {
 	// Split is the effect of the present faults. It is nil if the membership is not in question.
 	Split *checker.Outcome
 
+	// Division has the sides of Split, for package incident.
+	Division *incident.Division
+
 	// DeadPairs are members without a working link between them, whom other members reach.
 	DeadPairs []Pair
 
@@ -105,6 +108,9 @@ type Facts struct {
 
 	// Writes says which paths are too bad for an armed HA.
 	Writes haWrites
+
+	// Danger is what all of that means for the cluster.
+	Danger Danger
 
 	// Standing has the costs of the next failures.
 	Standing StandingState

@@ -93,15 +93,3 @@ func PeerIncidents(f *Facts) []incident.PeerIncident {
 	}
 	return out
 }
-
-// JoinsEnds reports whether a path runs between the nodes at which an incident has had its symptoms.
-func JoinsEnds(i *checker.Incident, p incident.Path) bool {
-	joins := func(near, far uint32) bool { return slices.Contains(i.Ends, near) && slices.Contains(i.Across, far) }
-
-	return joins(p.A, p.B) || joins(p.B, p.A)
-}
-
-// showsOn reports whether a path belongs to the place of an incident, and is not known to be spared.
-func showsOn(i *checker.Incident, p incident.Path) bool {
-	return i.Place.Concerns(p) && (len(i.Ends) == 0 || i.Place.Inside || JoinsEnds(i, p))
-}

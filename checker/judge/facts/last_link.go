@@ -22,7 +22,7 @@ func readFaultyLastLink(f *Facts, open []checker.Incident) bool {
 	}
 
 	faulty := func(p incident.Path) bool {
-		return f.Damage[p] != NoKnownHarm || slices.ContainsFunc(slow, func(i *checker.Incident) bool { return showsOn(i, p) })
+		return f.Damage[p] != NoKnownHarm || slices.ContainsFunc(slow, func(i *checker.Incident) bool { return i.ShowsOn(p) })
 	}
 
 	return slices.ContainsFunc(f.Grades, func(g grade) bool {

@@ -203,3 +203,11 @@ func (p *Peer) seemsLost(f *Facts) bool {
 // InRing reports whether the peer is a member of the local ring. If Corosync does not answer, the last known state
 // counts, and a peer whose state was never known counts as a member.
 func (p *Peer) InRing() bool { return p.State.Member != checker.No }
+
+// IsLoss reports whether this Step has to count the loss of the peer: it has just happened, or it did before the agent started.
+func (p *Peer) IsLoss() bool { return p.JustLost || p.LostEarlier && p.Lost() }
+
+// NeverSeen reports whether a peer is silent, and has not been a member since this node started.
+func NeverSeen(_ *Facts, p *Peer) bool {
+	return p.Out && p.Member == checker.No && p.State.Left == NotLeft && !p.State.SeenMember
+}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -24,13 +24,13 @@ const (
 	// toldWithin is how long a member may take to tell that its quorum has changed.
 	toldWithin = 1200 * time.Millisecond
 
-	// ResultOutside is the result of a node whose Corosync does not run. No incident.Result has it.
-	ResultOutside incident.QuorumResult = "outside"
+	// ResultOutside is the result of a node whose Corosync does not run. No outage.Result has it.
+	ResultOutside outage.QuorumResult = "outside"
 )
 
 // sideState is what became of this node's side when it last settled.
 type sideState struct {
-	Result incident.QuorumResult
+	Result outage.QuorumResult
 	Side   []uint32
 
 	// NewsAt is when the result last changed, or the side lost a node. It is zero until the agent has seen that.
@@ -50,12 +50,12 @@ type sideState struct {
 func readOwnSide(f *Facts, prev sideState) sideState {
 	result, side := settledResult(f)
 
-	restless := prev.Result == incident.ResultUnsettled && result != incident.ResultForced &&
+	restless := prev.Result == outage.ResultUnsettled && result != outage.ResultForced &&
 		(result == prev.Result || f.Ago(f.Daemon.LostAt) < settledAfter && f.Split != nil && !cleanCut(f))
 
 	// A node that has just started is alone, and a repair brings nodes back one by one.
-	started := result == incident.ResultStopped && (prev.Result == ResultOutside || prev.Side == nil)
-	regained := result == incident.ResultRuns && prev.Result == incident.ResultStopped
+	started := result == outage.ResultStopped && (prev.Result == ResultOutside || prev.Side == nil)
+	regained := result == outage.ResultRuns && prev.Result == outage.ResultStopped
 	if result == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
 		prev.differ = time.Time{}
 		return prev
@@ -87,7 +87,7 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 }
 
 // settledResult returns the present result and the nodes that share it. The result is empty until the ring has settled.
-func settledResult(f *Facts) (incident.QuorumResult, []uint32) {
+func settledResult(f *Facts) (outage.QuorumResult, []uint32) {
 	d := &f.Daemon
 
 	switch {
@@ -98,30 +98,30 @@ func settledResult(f *Facts) (incident.QuorumResult, []uint32) {
 	case d.Members == nil || f.Ring.Forming || !d.Decided(d.Members):
 		return "", nil
 	case ForcedQuorum(f):
-		return incident.ResultForced, d.Members
+		return outage.ResultForced, d.Members
 	case d.Quorate():
-		return incident.ResultRuns, d.Members
+		return outage.ResultRuns, d.Members
 	}
 
-	return incident.ResultStopped, checker.IDsOf(LocalPartitions(f, Division{Here: d.Members})[0].Nodes)
+	return outage.ResultStopped, checker.IDsOf(LocalPartitions(f, Division{Here: d.Members})[0].Nodes)
 }
 
 // ResultOfCut returns what has become of this side of the present cut. It is empty until that has settled.
-func ResultOfCut(f *Facts) incident.QuorumResult {
+func ResultOfCut(f *Facts) outage.QuorumResult {
 	o := f.Split
 
 	switch here := o.Partitions[0]; {
 	case f.Ring.Unsettled && !o.Transitive:
-		return incident.ResultUnsettled
+		return outage.ResultUnsettled
 	case !o.Happened || here.Basis != checker.BasisObserved:
 		return ""
 	case ForcedQuorum(f):
-		return incident.ResultForced
+		return outage.ResultForced
 	case here.Quorate:
-		return incident.ResultRuns
+		return outage.ResultRuns
 	}
 
-	return incident.ResultStopped
+	return outage.ResultStopped
 }
 
 // cleanCut reports whether the cluster is divided into sides between which nothing passes, so that they will stay as they are.

@@ -31,7 +31,7 @@ func presentLinks(f *Facts, present *whatif.Present, open []checker.Incident) {
 	}
 
 	for _, g := range f.Grades {
-		if g.Health == linkWorks && slices.ContainsFunc(failing, func(i *checker.Incident) bool { return showsOn(i, g.Path) }) {
+		if g.Health == linkWorks && slices.ContainsFunc(failing, func(i *checker.Incident) bool { return i.ShowsOn(g.Path) }) {
 			g.Health = linkFailing
 		}
 		note(f.index(g.Path.A), f.index(g.Path.B), g.Path.Link, g.Health)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -54,13 +54,14 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Cuts, next.LastCut = readCuts(f, prev.Cuts, prev.LastCut)
 	next.Cuts = f.Cuts.states()
 	f.Split, f.DeadPairs = readOutcome(f)
+	f.Division = divisionOf(f)
 
 	next.repair = readRepair(f, prev.repair)
 	f.repair = next.repair
 
 	next.ownSide = readOwnSide(f, prev.ownSide)
 	f.OwnSide = next.ownSide
-	next.Forced = f.OwnSide.Result == incident.ResultForced
+	next.Forced = f.OwnSide.Result == outage.ResultForced
 	f.Grades = readGrades(f)
 	f.Damage = damageOf(f.Grades)
 	f.FaultyLastLink, f.Relieved = readFaultyLastLink(f, prev.Incidents.Open), readRelieved(f)
@@ -82,8 +83,11 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Unrest = f.Unrest.withLastLink(f, prev.Incidents.Open)
 	next.unrest = f.Unrest
 
-	next.shutdown = readShutdown(f, prev.shutdown, prev.Incidents.Open)
+	next.shutdown = readShutdown(f, prev.shutdown, &prev.danger)
 	f.Shutdown = next.shutdown
+
+	next.danger = readDanger(f, &prev.danger)
+	f.Danger = next.danger
 
 	next.drops = readDrops(f, prev.drops)
 	f.Drops = next.drops

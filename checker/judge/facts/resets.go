@@ -6,16 +6,17 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file follows each countdown to its end: a renewal, or the reset.
 
-// ResetState is a countdown that an open incident has. It is stored, so that a node records its own reset after its
+// ResetState is a countdown that the entry of an outage has. It is stored, so that a node records its own reset after its
 // boot.
 type ResetState struct {
-	incident.Reset
+	outage.Reset
 	Latest   time.Time // the latest time of the reset
 	Written  time.Time // the LRM's last write before the countdown
 	Services []service // The HA services that ran on the node, and have not been seen elsewhere yet.
@@ -49,7 +50,7 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 	var all []ResetState
 	for _, r := range prev.Resets {
 		removed := len(f.Nodes) > 0 && f.Node(r.Node) == nil
-		if !removed && (r.Running() || incidents.Holder(&r.Reset) != nil) {
+		if !removed && (r.Running() || incidents.Open.Holder(&r.Reset) != nil) {
 			followReset(f, &r)
 			all = append(all, r)
 		}
@@ -77,13 +78,13 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 // nodes that return. It may have been down itself at that time.
 func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fences []ResetState) {
 	for _, p := range f.Peers {
-		r := ResetState{Reset: incident.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}}
+		r := ResetState{Reset: outage.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}}
 		w := ResetWitness(f, &r)
 		if w.reset.IsZero() || incidents.Open.Alarmed(w.reset) == nil {
 			continue
 		}
 
-		same := func(x incident.Reset) bool {
+		same := func(x outage.Reset) bool {
 			return x.Node == r.Node && (x.Running() || x.WentDown() && x.At.Sub(w.reset).Abs() < proxmox.WatchdogTimeout)
 		}
 		recorded := slices.ContainsFunc(incidents.Open, func(i checker.Incident) bool { return slices.ContainsFunc(i.Resets, same) })
@@ -92,7 +93,7 @@ func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fe
 		}
 
 		r.Since = w.reset.Add(-proxmox.WatchdogTimeout)
-		r.Foreseen, r.State = r.Since, incident.ResetPresumed
+		r.Foreseen, r.State = r.Since, outage.ResetPresumed
 		r.Cause, r.Why = string(proxmox.FenceUnrenewed), checker.CauseWords(proxmox.FenceUnrenewed).Past
 		followReset(f, &r)
 		fences = append(fences, r)
@@ -138,14 +139,14 @@ func countOn(f *Facts, r *ResetState, n *nodeFence) {
 	passing = passing && !(f.Unrest.Explains && proxmox.FenceCause(r.Cause).WaitsForRing())
 	passing = passing || partOfRepair(proxmox.FenceCause(r.Cause), fence.Cause)
 	vague := fence.Cause == proxmox.FenceRepaired || fence.Cause == proxmox.FenceUnrenewed || passing
-	if r.Cause == "" || (!vague && r.State != incident.ResetCertain) {
+	if r.Cause == "" || (!vague && r.State != outage.ResetCertain) {
 		r.Cause = string(fence.Cause)
 		r.Why = checker.CauseWords(fence.Cause).Past
 	}
 
-	r.State = incident.ResetExpected
+	r.State = outage.ResetExpected
 	if fence.Expired {
-		r.State = incident.ResetCertain
+		r.State = outage.ResetCertain
 	}
 	r.Observed = r.Observed || r.Node == f.Local.ID || fence.From == fromBulletin || RunsCutOff(f, r.Node)
 
@@ -217,20 +218,20 @@ func followReset(f *Facts, r *ResetState) {
 		n = &f.fences[i]
 	}
 
-	switch open := r.Running() || r.State == incident.ResetPresumed; {
+	switch open := r.Running() || r.State == outage.ResetPresumed; {
 	case !open:
 	case w.reset.After(r.Since):
 		r.At = w.reset
-		r.State, r.Observed = incident.ResetPresumed, true
+		r.State, r.Observed = outage.ResetPresumed, true
 		if w.certain {
-			r.State = incident.ResetHappened
+			r.State = outage.ResetHappened
 		}
 	case w.Booted.After(r.Since):
 		r.State = r.afterBoot(w.Booted)
 	case r.Running():
 		followCountdown(f, r, n, w)
 	case !w.Booted.IsZero(): // it was presumed, but the node has been up all the time
-		r.State = incident.ResetPrevented
+		r.State = outage.ResetPrevented
 	}
 
 	if r.WentDown() {
@@ -255,14 +256,14 @@ func (r *ResetState) Silenced(now time.Time) bool {
 }
 
 // afterBoot returns what came of a countdown, given that the node has started again since it began.
-func (r *ResetState) afterBoot(booted time.Time) incident.ResetState {
+func (r *ResetState) afterBoot(booted time.Time) outage.ResetState {
 	switch {
-	case r.State == incident.ResetCertain:
-		return incident.ResetHappened
+	case r.State == outage.ResetCertain:
+		return outage.ResetHappened
 	case r.Observed && !booted.Before(r.At):
-		return incident.ResetPresumed
+		return outage.ResetPresumed
 	}
-	return incident.ResetOff
+	return outage.ResetOff
 }
 
 // followCountdown advances a countdown of a node that is not known to have started again.
@@ -275,23 +276,23 @@ func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
 	silent := f.Ago(f.Started) >= startingUp && (!w.Speaks || (r.Node != f.Local.ID && due && w.Booted.IsZero()))
 
 	switch {
-	case missed && r.State == incident.ResetCertain && w.Booted.IsZero() && due:
-		r.State = incident.ResetHappened
+	case missed && r.State == outage.ResetCertain && w.Booted.IsZero() && due:
+		r.State = outage.ResetHappened
 	case missed && w.Booted.IsZero() && due:
 		if f.Ago(f.Started) >= bootingUp || (w.listens && f.Ago(f.Started) >= startingUp) {
-			r.State = incident.ResetPresumed
+			r.State = outage.ResetPresumed
 		}
-	case due && silent && r.State == incident.ResetCertain:
-		r.State = incident.ResetHappened
+	case due && silent && r.State == outage.ResetCertain:
+		r.State = outage.ResetHappened
 	case due && silent:
-		r.State = incident.ResetPresumed
+		r.State = outage.ResetPresumed
 	case n != nil && n.out.Counting == checker.Yes:
 		countOn(f, r, n)
 	case f.Ago(f.Started) < startingUp:
 	case renewed && (w.listens || (!w.Speaks && !n.over(f.Now))):
-		r.State = incident.ResetPrevented
+		r.State = outage.ResetPrevented
 	case f.Ago(instants.Later(r.Latest, r.Since)) > bootingUp: // the node has outlived it, or nothing is known any more
-		r.State = incident.ResetPrevented
+		r.State = outage.ResetPrevented
 	}
 }
 
@@ -300,21 +301,9 @@ func (n *nodeFence) over(now time.Time) bool {
 	return n.out.Reset.Known() && now.After(n.out.Reset.Latest)
 }
 
-// Countdowns returns the evidence for the incidents.
-func Countdowns(f *Facts) []incident.Countdown {
-	var out []incident.Countdown
-	for _, r := range f.Resets {
-		out = append(out, incident.Countdown{
-			Reset: r.Reset, Fault: faultBehind(f, &r.Reset),
-			Waiting: r.WentDown() && len(r.Services)+r.Awaited > 0 && r.awaitsHA(f),
-		})
-	}
-	return out
-}
-
 // faultBehind returns the fault of the node itself that explains a countdown, if there is one. A ring that loses its token
 // holds up every renewal, so it explains a countdown that has no known reason.
-func faultBehind(f *Facts, r *incident.Reset) checker.Cause {
+func faultBehind(f *Facts, r *outage.Reset) checker.Cause {
 	const heldUpFor = 30 * time.Second
 
 	cause := proxmox.FenceCause(r.Cause)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -100,7 +101,7 @@ func followGuests(f *Facts, r *ResetState) {
 	for k := range f.In.Proxmox.Guests {
 		g := &f.In.Proxmox.Guests[k]
 		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || r.Back) {
-			r.Again = append(slices.Clip(r.Again), incident.Restart{Guest: guestName(g), Node: g.Node})
+			r.Again = append(slices.Clip(r.Again), outage.Restart{Guest: guestName(g), Node: g.Node})
 			down[g.ID], r.Delayed = false, f.Now
 		}
 	}
@@ -169,7 +170,7 @@ func followServices(f *Facts, r *ResetState, n *nodeFence) {
 	for _, s := range r.Services {
 		switch v := serviceOf(f, s.SID); {
 		case v != nil && v.Node != r.Name && v.Countable() && !v.Fenced():
-			r.Restarted = append(slices.Clip(r.Restarted), incident.Restart{Guest: s.Name, Node: v.Node})
+			r.Restarted = append(slices.Clip(r.Restarted), outage.Restart{Guest: s.Name, Node: v.Node})
 		case v != nil && back && !v.Fenced(): // the node has started it itself
 		default:
 			rest = append(rest, s)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -38,8 +39,8 @@ type shutdownState struct {
 	FaultAt time.Time
 }
 
-// readShutdown decides whether a loss of quorum is a fault. open are the incidents of the last Step.
-func readShutdown(f *Facts, s shutdownState, open []checker.Incident) shutdownState {
+// readShutdown decides whether a loss of quorum is a fault. before is the danger of the last Step.
+func readShutdown(f *Facts, s shutdownState, before *Danger) shutdownState {
 	switch {
 	case !f.Daemon.NoQuorum, f.In.Status.Daemon == corosync.DaemonStopped:
 		return shutdownState{}
@@ -53,7 +54,7 @@ func readShutdown(f *Facts, s shutdownState, open []checker.Incident) shutdownSt
 
 	s.patience = max(s.patience, patience(f))
 
-	costly := slices.ContainsFunc(open, func(i checker.Incident) bool { return i.NoQuorum || len(i.Lost) > 0 })
+	costly := before.Has(outage.NoQuorum) || before.Has(outage.Lost)
 	if costly || !s.mayBePlanned(f) || f.Ago(s.LostAt) >= s.patience {
 		s.FaultAt = f.Now
 		if f.Ago(s.LostAt) >= shutdownWithin { // The fault begins now, so that its cause has the time to show.

@@ -3,27 +3,18 @@ package facts
 import (
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
-// OnLastSpare reports whether a node is armed, and an incident on one link leaves two members with at most one other.
-func OnLastSpare(f *Facts, i *checker.Incident) bool {
-	present := f.Standing.Present
-	if len(armedNodes(f)) == 0 || present == nil || i.Place.Link == incident.AllLinks || len(f.In.Cluster.Links) < 2 {
+// isLastSpare reports whether a node is armed, and the ends of a path are members with at most one other link that works.
+func (f *Facts) isLastSpare(p incident.Path) bool {
+	present, members := f.Standing.Present, f.Daemon.Members
+	if present == nil || len(f.In.Cluster.Links) < 2 || !slices.Contains(members, p.A) || !slices.Contains(members, p.B) {
 		return false
 	}
 
-	for k, a := range f.Daemon.Members {
-		for _, b := range f.Daemon.Members[k+1:] {
-			if showsOn(i, incident.PathOf(a, b, i.Place.Link)) && workingLinks(f, present, a, b, i.Place.Link) <= 1 {
-				return true
-			}
-		}
-	}
-
-	return false
+	return workingLinks(f, present, p.A, p.B, p.Link) <= 1 && len(armedNodes(f)) > 0
 }
 
 // workingLinks counts the links between two members, except one, that are neither down nor failing.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // State is what the readers pass from one Step to the next. Its JSON form is what a restarted agent cannot observe
@@ -23,6 +24,7 @@ type State struct {
 	repair    repairState
 	unrest    unrest
 	shutdown  shutdownState
+	danger    Danger
 	Cuts      []*cutState       // The present cuts, oldest first.
 	NoSpare   time.Time         // Since when the cluster has lacked a spare vote that it should have.
 	LastCut   int               // The number of the newest cut.
@@ -45,8 +47,9 @@ type State struct {
 func (s State) Sanitize() State {
 	s.Cuts = slices.DeleteFunc(s.Cuts, func(c *cutState) bool { return c == nil })
 	if s.Forced {
-		s.ownSide.Result = incident.ResultForced
+		s.ownSide.Result = outage.ResultForced
 	}
 	s.Incidents = s.Incidents.Sanitize()
+	s.danger.Threats = storedThreats(s.Incidents.Open)
 	return s
 }

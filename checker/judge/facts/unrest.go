@@ -44,7 +44,7 @@ func readUnrest(f *Facts, prev unrest, open []checker.Incident) unrest {
 
 	// A clean cut beside a bad line is a fault of its own.
 	unsettles := u.Explains && (onLastLink || f.Ring.Unsettled || f.Split == nil)
-	if line != nil && (unsettles || alarmLasts(line)) {
+	if line != nil && (unsettles || line.Alarm.Lasts()) {
 		u.Line = line.Key
 	}
 
@@ -67,7 +67,7 @@ func (u unrest) withLastLink(f *Facts, open []checker.Incident) unrest {
 func worstLine(f *Facts, prev unrest, open []checker.Incident) (found *checker.Incident) {
 	for k := range open {
 		i := &open[k]
-		if i.Key == prev.Line && alarmLasts(i) || i.Slow() && slices.ContainsFunc(prev.lastLink, i.Place.Concerns) {
+		if i.Key == prev.Line && i.Alarm.Lasts() || i.Slow() && slices.ContainsFunc(prev.lastLink, i.Place.Concerns) {
 			return i
 		}
 
@@ -79,5 +79,3 @@ func worstLine(f *Facts, prev unrest, open []checker.Incident) (found *checker.I
 
 	return found
 }
-
-func alarmLasts(i *checker.Incident) bool { return len(i.Alarm.Starts) > 0 && i.Alarm.Clear.IsZero() }

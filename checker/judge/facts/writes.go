@@ -108,8 +108,8 @@ func armedNodes(f *Facts) (names []string) {
 	return names
 }
 
-// FateUnknown reports whether armed nodes depend on a faulty link, and package writes has yet to judge the time since an alarm.
-func FateUnknown(f *Facts, alarm time.Time) bool {
+// LastLinkUnjudged reports whether armed nodes depend on a faulty link, and package writes has yet to judge the time since an alarm.
+func LastLinkUnjudged(f *Facts, alarm time.Time) bool {
 	answer := f.In.Writes
 	judged := answer != nil && f.Ago(answer.At) <= writes.Window && answer.At.Sub(alarm) >= writes.Window
 

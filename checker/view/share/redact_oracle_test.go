@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/secrets"
@@ -164,7 +165,7 @@ func TestRedactOrdinaryGuest(t *testing.T) {
 	d := document(t, checkertest.Healthy, 3, 1)
 	d.Report.Past = []checker.Incident{{
 		Title:    format.TextOf("a queue during the backup of guest 100"),
-		Resets:   []incident.Reset{{Names: []string{"backup"}, Restarted: []incident.Restart{{Guest: "backup"}}}},
+		Resets:   []outage.Reset{{Names: []string{"backup"}, Restarted: []outage.Restart{{Guest: "backup"}}}},
 		Timeline: []incident.Event{{Kind: incident.EventGuestsDown, What: "1 guest went down: backup", Anonymous: "1 guest went down"}},
 	}}
 

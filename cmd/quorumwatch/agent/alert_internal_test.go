@@ -13,6 +13,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/alerting"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // sentMessages is a receiver that records the reasons of messages.
@@ -28,6 +30,12 @@ func (s *sentMessages) Notify(_ context.Context, n alerts.Notification) (string,
 	defer s.mu.Unlock()
 	s.got = append(s.got, n.Reason.String())
 	return "", nil
+}
+
+// listed adds the alerts to the Report of a cluster that is in no danger.
+func listed(r *checker.Report) *checker.Report {
+	r.Alerts = alerting.List(r, &outage.Danger{Settled: true}, nil)
+	return r
 }
 
 // TestSecondAgentTakesOver checks that the second agent on a node does not repeat what the first one sent before it ended.
@@ -48,10 +56,10 @@ func TestSecondAgentTakesOver(t *testing.T) {
 			for range 40 {
 				time.Sleep(250 * time.Millisecond)
 				for _, a := range agents {
-					a.reports.publish(&checker.Report{At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Incidents: []checker.Incident{{
+					a.reports.publish(listed(&checker.Report{At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Incidents: []checker.Incident{{
 						Key: "2", Place: incident.Place{Side: []uint32{2}, Link: incident.AllLinks}, Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical,
 						Since: begin, Opened: begin, Warned: time.Now(), Paged: time.Now(),
-					}}}, nil)
+					}}}), nil)
 				}
 			}
 		}

@@ -39,10 +39,10 @@ func alertCritical(t *testing.T, a *Agent, cluster string) {
 	begin := time.Now()
 	for range 10 {
 		time.Sleep(time.Second)
-		a.reports.publish(&checker.Report{
+		a.reports.publish(listed(&checker.Report{
 			At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Cluster: checker.Cluster{Name: cluster},
 			Incidents: []checker.Incident{{Key: "2", Severity: checker.Critical, Worst: checker.Critical, Since: begin}},
-		}, nil)
+		}), nil)
 	}
 	synctest.Wait()
 }

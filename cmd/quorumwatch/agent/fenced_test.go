@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -39,7 +40,7 @@ func TestRecordSurvivesFence(t *testing.T) {
 		// advise asks for the trace at the time of the fence.
 		r := w.Report(fenced)
 		i := slices.IndexFunc(slices.Concat(r.Incidents, r.Past), func(i incident.Incident) bool {
-			return slices.ContainsFunc(i.Resets, func(r incident.Reset) bool { return r.Fenced() && r.At.Sub(at).Abs() < 20*time.Second })
+			return slices.ContainsFunc(i.Resets, func(r outage.Reset) bool { return r.Fenced() && r.At.Sub(at).Abs() < 20*time.Second })
 		})
 		if i < 0 {
 			t.Errorf("node %d does not know its fence at %v", fenced, at)

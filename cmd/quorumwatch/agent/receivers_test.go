@@ -44,7 +44,7 @@ func TestMetricsOfReceivers(t *testing.T) {
 		go func() { r.Run(ctx); close(ended) }()
 		rep := &checker.Report{Incidents: []checker.Incident{{Key: "3", Severity: checker.Critical, Worst: checker.Critical}}}
 		for range 5 {
-			r.Update(alerts.Input{Report: rep})
+			r.Update(alerts.Input{Report: listed(rep)})
 			time.Sleep(time.Second)
 		}
 		got := strings.Join(notificationSeries(t, a), "\n")

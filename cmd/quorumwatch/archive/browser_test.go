@@ -18,6 +18,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/browser"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -96,9 +97,9 @@ func largestIncident(t *testing.T) *world {
 	i.TokenLosses = 12
 	i.Split = from
 	i.Reason = strings.Repeat("enp129s0f1np1 (mlx5_core) on hypervisor-frankfurt-a1 dropped 1200 packets; ", 5)
-	i.Resets = []incident.Reset{
-		{Node: 3, Name: "hypervisor-frankfurt-b1", State: incident.ResetHappened, At: from, Guests: 40},
-		{Node: 4, Name: "hypervisor-frankfurt-b2", State: incident.ResetHappened, At: from, Guests: 40},
+	i.Resets = []outage.Reset{
+		{Node: 3, Name: "hypervisor-frankfurt-b1", State: outage.ResetHappened, At: from, Guests: 40},
+		{Node: 4, Name: "hypervisor-frankfurt-b2", State: outage.ResetHappened, At: from, Guests: 40},
 	}
 	for range 30 {
 		i.Timeline = append(i.Timeline, incident.Event{At: from, What: strings.Repeat("40 guests of hypervisor-frankfurt-b1 went down ", 6)})

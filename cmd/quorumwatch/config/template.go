@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts/webhook"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
@@ -67,7 +68,7 @@ func sampleMessages() []sampleMessage {
 	cut.Outcome = &webhook.Outcome{Text: text, Keeps: []string{"n2", "n3"}, Loses: []string{"n1"}}
 
 	result := cut
-	result.Reason, result.Result = alerts.Worse, incident.ResultStopped
+	result.Reason, result.Result = alerts.Worse, outage.ResultStopped
 	result.Outcome = &webhook.Outcome{Happened: true, Text: text, Keeps: cut.Outcome.Keeps, Loses: cut.Outcome.Loses}
 	result.Votes = webhook.Votes{Quorate: new(false), Total: new(1), Needed: new(2)}
 

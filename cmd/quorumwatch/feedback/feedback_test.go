@@ -19,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/redact"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -196,7 +197,7 @@ func TestPlainWords(t *testing.T) {
 	in.Log = Log{}
 	in.Incident = &checker.Incident{
 		Key: "2/host", Cause: incident.Loss, Since: noon, Title: format.TextOf("loss is lost"), Muted: "silence: switch repair",
-		Resets:   []incident.Reset{{Node: 2, Names: []string{"backup"}, Restarted: []incident.Restart{{Guest: "firewall"}}}},
+		Resets:   []outage.Reset{{Node: 2, Names: []string{"backup"}, Restarted: []outage.Restart{{Guest: "firewall"}}}},
 		Timeline: []incident.Event{{Kind: incident.EventGuestsDown, What: "1 guest went down: backup", Anonymous: "1 guest went down"}},
 	}
 	in.Report.Cluster.Nodes[1].Name = "loss"

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
@@ -75,7 +75,7 @@ func Heard(self uint32, receiver int, ledger alerts.Memory) (all []Message) {
 			e.Severity = checker.OK
 		}
 		if e.By != self {
-			all = append(all, Message{At: e.At, By: e.By, Receiver: receiver, Key: key, Severity: e.Severity, Clear: !e.Over && e.Phase == incident.PhaseRecovered})
+			all = append(all, Message{At: e.At, By: e.By, Receiver: receiver, Key: key, Severity: e.Severity, Clear: !e.Over && e.Phase == outage.PhaseRecovered})
 		}
 	}
 	return all

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/testing/player"
 )
 
@@ -51,7 +52,7 @@ func (w *world) lastingFault(place incident.Place) bool {
 	return false
 }
 
-func (o *Oracle) untrueFence(outage *incident.Outage) string {
+func (o *Oracle) untrueFence(outage *outage.Outage) string {
 	if outage == nil {
 		return ""
 	}

@@ -23,6 +23,9 @@ func never() map[string][]string {
 		"alerts/...": judge, "checker/view/...": judge, "checker/history/...": judge, "checker/preflight/...": judge,
 		"checker/client/...": judge, "checker/judge/...": views,
 
+		// The ledger only compares.
+		"alerts": {"checker/incident", "checker/view/...", "corosync/...", "proxmox/..."},
+
 		// These lie below the Report. They also answer about a cluster that has no agent.
 		"checker/explain": {"checker"}, "checker/risk/...": {"checker"}, "checker/redact": {"checker"},
 
@@ -47,6 +50,9 @@ func only() map[string][]string {
 		"probe/stats":         {},
 		"probe/trace":         {},
 		"proxmox/placement":   {},
+
+		// An outage follows the facts, and knows no incident.
+		"checker/outage": {"checker/policy", "checker/risk/model"},
 
 		// Values do not import their sources.
 		"corosync": {"corosync/totem", "corosync/votequorum"},

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
@@ -277,17 +277,17 @@ func (o *haOracle) checkClosing(r trueReset, messages []Message) {
 // checkRecords compares the resets that an agent has recorded with the true ones.
 func (o *haOracle) checkRecords(agent uint32) {
 	report := o.world.Report(agent)
-	var records []incident.Reset
+	var records []outage.Reset
 	for _, i := range slices.Concat(report.Incidents, report.Past) {
 		for _, r := range i.Resets {
-			if r.State == incident.ResetHappened || r.State == incident.ResetPresumed {
+			if r.State == outage.ResetHappened || r.State == outage.ResetPresumed {
 				records = append(records, r)
 			}
 		}
 	}
 
 	for _, truth := range o.resets {
-		i := slices.IndexFunc(records, func(r incident.Reset) bool { return r.Node == truth.node && r.At.Sub(truth.at).Abs() <= 3*time.Second })
+		i := slices.IndexFunc(records, func(r outage.Reset) bool { return r.Node == truth.node && r.At.Sub(truth.at).Abs() <= 3*time.Second })
 		switch {
 		case i < 0 && (agent == truth.node || truth.kind != AllCut):
 			o.violate("%s has not recorded the reset of %s: %+v", o.name(agent), o.name(truth.node), records)

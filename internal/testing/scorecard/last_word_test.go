@@ -159,7 +159,7 @@ func TestNoGoodNewsDuringCountdown(t *testing.T) {
 					good++
 
 					r := p.Node(m.From).Agent().Report()
-					counts := func(i checker.Incident) bool { return !i.ResetForeseen().IsZero() }
+					counts := func(i checker.Incident) bool { return i.Counting() }
 					if slices.ContainsFunc(r.Incidents, counts) || r.Corosync.Unsettled {
 						p.t.Errorf("%v: %q, while its sender says: %s", m.At, m.Subject, r.Standing.Headline)
 					}

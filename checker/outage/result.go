@@ -1,4 +1,4 @@
-package incident
+package outage
 
 import (
 	"time"
@@ -16,7 +16,6 @@ type Result struct {
 	Side []model.NodeRef `json:"side,omitempty"`
 
 	// At is when Fate last changed, or the side lost a node. A message from before that time does not tell it.
-	// It is zero if the messages of another incident tell it.
 	At time.Time `json:"at,omitzero"`
 
 	// NewsTo are the ids of those nodes of Side that have this result, too. The others have joined the side from one that had

@@ -1,0 +1,141 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/probe/mesh"
+)
+
+// Alerts is what receivers should know now. The judge makes the list, and package alerts compares it with what it has sent.
+type Alerts struct {
+	// Open has the alert of the outage first, if there is one.
+	Open []Alert
+
+	// GoodNewsWaits says that the cluster is in danger. People take good news about one fault for good news about all.
+	GoodNewsWaits bool
+
+	// Side has the nodes on this side while the cluster is split.
+	Side []NodeRef
+
+	// Impaired are the nodes that should leave the sending to others.
+	Impaired []uint32
+}
+
+// Alert is what a receiver should know about one outage, or about one fault that belongs to none.
+type Alert struct {
+	// Keys has its key first, and then the others under which any node may have told it.
+	Keys []string
+
+	// Incident has its words. Outage is nil unless it is about one.
+	Incident *Incident
+	Outage   *outage.Outage
+
+	// Severity is OK once it has ended.
+	Severity, Worst Severity
+
+	// Phase is the present one of an outage.
+	Phase outage.Phase
+
+	// Since is the first sign, Opened when this node first had it, and Seen its newest evidence. Paged is when it was last critical.
+	Since, Opened, Seen, Paged time.Time
+
+	// Due says that its first message need not wait any longer. Held keeps all messages back but its end.
+	Due, Held bool
+
+	// Urgent says that it passes the limit of messages, and Once that it has no reminders.
+	Urgent, Once bool
+
+	// News has the events that need a message at once, the most important first.
+	News []News
+
+	// Details has what a reader takes from a message. One that the last message lacked is worth an update.
+	Details []Detail
+
+	// Scope says which other alerts may be about the same fault.
+	Scope Scope
+
+	// Intermittent says that its paths have short silences, in which the agents at both ends still take turns.
+	Intermittent bool
+}
+
+// News is an event that needs a message, unless a later one has told it.
+type News struct {
+	// Phase is zero for an event that belongs to no outage.
+	Phase outage.Phase
+	At    time.Time
+
+	// Lag is by how much another node may have seen it earlier.
+	Lag time.Duration
+
+	outage.Detail
+
+	// To are the nodes that have the same news. It is empty if all have.
+	To []uint32
+}
+
+// Detail is one statement of a message, without figures, which change all the time.
+type Detail struct {
+	Text string
+
+	// Wait is how old the last message must be for an update about it.
+	Wait time.Duration
+}
+
+// Scope says how the fault of an Alert relates to the ring.
+type Scope uint8
+
+// The scopes.
+const (
+	ScopeFixed  Scope = iota // It has no place on the ring, and the same key on every node.
+	ScopeDevice              // It has no place on the ring, and its key depends on its nodes.
+	ScopeRing                // Its key follows its place, and an outage may stand for it.
+	ScopeSwitch              // It is ScopeRing, and each node may first have had a part under a key of its own.
+)
+
+// Key returns the present key.
+func (a *Alert) Key() string { return a.Keys[0] }
+
+// HasKey reports whether a node may have told the alert under a key.
+func (a *Alert) HasKey(key string) bool { return slices.Contains(a.Keys, key) }
+
+// AlertOf returns the alert of an incident without its news. That is all there is to know of one that has ended.
+func (r *Report) AlertOf(i *Incident) Alert {
+	a := Alert{
+		Keys: append([]string{i.Key}, i.Former...), Incident: i, Severity: i.Severity, Worst: i.Worst,
+		Since: i.Since, Opened: i.Opened, Seen: i.Warned, Paged: i.Paged, Held: i.Muted != "" || i.PartOf != "",
+	}
+
+	switch t := i.Traits(); {
+	case t.Key != "":
+	case t.Condition:
+		a.Scope = ScopeDevice
+	case i.Named.Inside:
+		a.Scope = ScopeSwitch
+	default:
+		a.Scope = ScopeRing
+	}
+
+	if !i.Ended.IsZero() && i.Alarm.Raised() {
+		a.Phase = outage.PhaseEnded
+		if o := r.Outage; o != nil && i.HasKey(o.Key) && i.Ended.After(o.Since) {
+			a.Outage = o
+		}
+	}
+
+	return a
+}
+
+// HasOpen reports whether a peer has an open incident with a key.
+func (p *PeerView) HasOpen(key string) bool {
+	return slices.ContainsFunc(p.Incidents, func(i mesh.Incident) bool {
+		return incident.Place{Side: i.Side, Link: i.Link, Host: i.Host}.Key() == key
+	})
+}
+
+// HasPaged reports whether a peer has an open incident that is or was critical.
+func (p *PeerView) HasPaged() bool {
+	return slices.ContainsFunc(p.Incidents, func(i mesh.Incident) bool { return i.Critical })
+}

@@ -1,0 +1,86 @@
+package incident
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// One incident is the entry of an outage in the record. This file stores the toll of the outage there, and adds its changes
+// to the timeline. No decision about an incident reads the toll.
+
+// StoreAlarm stores the alarms of an outage in its entry.
+func (i *Incident) StoreAlarm(now time.Time, a outage.Alarm) {
+	if i.Alarm.Lasts() && !a.Lasts() {
+		i.note(now, EventClear, "the danger is over")
+	}
+	i.Alarm = a
+}
+
+// StoreReset stores the present state of a countdown in the entry of its outage.
+func (i *Incident) StoreReset(now time.Time, r outage.Reset) {
+	old := i.Put(r)
+	if old.State == "" {
+		i.note(now, EventCountdown, fmt.Sprintf("the watchdog of %s began to count down, because %s", r.Name, r.Why))
+	}
+
+	switch {
+	case r.State == old.State || r.State == outage.ResetExpected:
+	case r.State == outage.ResetCertain:
+		i.note(now, EventResetCertain, "the fence of "+r.Name+" can no longer be prevented")
+	default:
+		i.note(now, EventResetOutcome, r.Outcome())
+	}
+
+	if r.WentDown() && (old.State == "" || !old.WentDown()) && r.Guests > 0 {
+		i.noteGuests(now, EventGuestsDown, format.Count(r.Guests, "guest")+" of "+r.Name+" went down", r.GuestNames())
+	}
+	if len(r.Restarted) > len(old.Restarted) {
+		more := r.Restarted[len(old.Restarted):]
+		i.noteGuests(now, EventGuestsStarted, "HA started "+format.Count(len(more), "guest")+" of "+r.Name+" elsewhere", outage.Restarts(more))
+	}
+}
+
+// Holder returns the entry that stores a countdown, or nil.
+func (o Open) Holder(r *outage.Reset) *Incident {
+	return o.first(func(i *Incident) bool { return i.Has(r) })
+}
+
+// Alarmed returns the entry of the outage whose alarm lasted at a time, or nil.
+func (o Open) Alarmed(at time.Time) *Incident {
+	return o.first(func(i *Incident) bool {
+		return i.Alarm.Raised() && i.Alarm.Starts[0].Before(at) && !i.Alarm.Last.Before(at)
+	})
+}
+
+// WithKey returns the incident that has a key, or else one that has had it, or nil.
+func (o Open) WithKey(key string) *Incident {
+	if i := o.first(func(i *Incident) bool { return i.Key == key }); i != nil {
+		return i
+	}
+
+	return o.first(func(i *Incident) bool { return i.HasKey(key) })
+}
+
+func (o Open) first(meets func(*Incident) bool) *Incident {
+	for k := range o {
+		if meets(&o[k]) {
+			return &o[k]
+		}
+	}
+
+	return nil
+}
+
+// HasKey reports whether an incident has a key, or has had it.
+func (i *Incident) HasKey(key string) bool { return i.Key == key || slices.Contains(i.Former, key) }
+
+// IsPartOf reports whether an incident belongs to the outage of an entry. Several may have had its key.
+func (i *Incident) IsPartOf(entry Incident) bool {
+	overlap := (entry.Ended.IsZero() || i.Opened.Before(entry.Ended)) && (i.Ended.IsZero() || entry.Since.Before(i.Ended))
+
+	return i.PartOf != "" && entry.PartOf == "" && entry.HasKey(i.PartOf) && overlap
+}

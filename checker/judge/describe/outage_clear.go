@@ -1,0 +1,47 @@
+package describe
+
+import (
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// allClear says that the danger of an outage is over, and who has quorum. It is empty if it is not, or if the line of its entry
+// is likely to bring it back.
+func allClear(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
+	a := &entry.Alarm
+	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || staysUrgent(f, entry) && !o.ToldLastLink() {
+		return nil
+	}
+
+	missing := facts.GroupOf(f, facts.NonMembers(f))
+	countedDown := slices.ContainsFunc(entry.Resets, func(r outage.Reset) bool { return !r.Since.Before(o.Alarm) })
+
+	var over format.Text
+	switch off := HALapse(f); {
+	case len(missing.Nodes) > 0:
+		over = format.Textf("this fault has ended, but %s %s still missing", missing, missing.Verb("is", "are"))
+	case o.ToldLastLink() && len(o.Fences) == 0 && !off.IsZero():
+		over = format.Textf("the danger of a fence is over: %s", off)
+	case o.ToldLastLink() && len(o.Fences) == 0:
+		over = format.TextOf("the danger of a fence is over")
+	case a.Divided, len(o.Fences) > 0:
+		over = format.TextOf("the cluster is whole again")
+	case countedDown:
+		over = format.TextOf("no watchdog counts down any more")
+	default:
+		over = format.TextOf("the cluster did not split")
+	}
+
+	return []format.Text{over, quorumClause(f)}
+}
+
+// quorumClause says that the members of a settled ring have quorum.
+func quorumClause(f *facts.Facts) format.Text {
+	members, missing := facts.GroupOf(f, f.Refs(f.Daemon.Members)), facts.GroupOf(f, facts.NonMembers(f))
+
+	return format.Textf("%s %s quorum", facts.GroupNameAfter(members, f, missing), members.Verb("has", "have"))
+}

@@ -1,0 +1,151 @@
+package describe
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file words the fences of an outage.
+
+// withoutFenced leaves out the silence of the nodes that a bad line has fenced, and of those that a cut has fenced on this
+// side. That silence is only an effect of the same fault.
+func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
+	for k := range f.Resets {
+		r := &f.Resets[k]
+		holder := prev.Open.Holder(&r.Reset)
+		if holder == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
+			continue
+		}
+
+		onThisSide := holder.Cause == incident.Cut && !f.Daemon.Quorate() && !holder.Place.Separates(f.Local.ID, r.Node)
+		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
+			isEffect := holder.Slow() || onThisSide && !holder.Place.Separates(x.Path.A, x.Path.B)
+
+			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
+		})
+	}
+
+	return symptoms
+}
+
+// FencesOf returns the fences that keep these nodes away. It returns nil unless there is one for each node.
+func FencesOf(f *facts.Facts, nodes []checker.NodeRef) (fences []outage.Reset) {
+	for _, n := range nodes {
+		k := slices.IndexFunc(f.Resets, func(r facts.ResetState) bool { return r.Node == n.ID && r.Fenced() && !r.Back })
+		if k < 0 {
+			return nil
+		}
+		fences = append(fences, f.Resets[k].Reset)
+	}
+
+	return fences
+}
+
+// FenceClauses says who was fenced and when, and then what has become of their guests, if they had any.
+func FenceClauses(f *facts.Facts, fences []outage.Reset) []format.Text {
+	if len(fences) == 0 {
+		return nil
+	}
+
+	return slices.DeleteFunc([]format.Text{fenceClause(f, fences), guestsClause(f, fences), uncountedClause(f, fences)}, format.Text.IsZero)
+}
+
+func fenceClause(f *facts.Facts, fences []outage.Reset) format.Text {
+	var nodes []checker.NodeRef
+	first, last := fences[0].At, fences[0].At
+	certain, observed := true, true
+
+	for _, r := range fences {
+		if node := (checker.NodeRef{ID: r.Node, Name: r.Name}); !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+		if r.At.Before(first) {
+			first = r.At
+		}
+		if r.At.After(last) {
+			last = r.At
+		}
+		certain, observed = certain && r.State == outage.ResetHappened, observed && r.Observed
+	}
+
+	when := "at " + first.Format(time.TimeOnly)
+	if last.Sub(first) > policy.FencesTogether {
+		when = "between " + first.Format(time.TimeOnly) + " and " + last.Format(time.TimeOnly)
+	}
+
+	who := facts.GroupOf(f, nodes)
+	if !observed && !certain {
+		return format.Textf("%s %s probably fenced %s, unless %s off", who, who.Verb("was", "were"), when, who.Verb("it was", "they were"))
+	}
+
+	return format.Textf("%s %s%s fenced %s", who, who.Verb("was", "were"), checker.HedgeWord(!certain), when)
+}
+
+// uncountedClause names the fenced nodes whose guests are missing in guestsClause, if there are any.
+func uncountedClause(f *facts.Facts, fences []outage.Reset) format.Text {
+	var nodes []checker.NodeRef
+	guests := "guests"
+	for _, r := range fences {
+		if node := (checker.NodeRef{ID: r.Node, Name: r.Name}); r.GuestsUnknown && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+		if r.GuestsUnknown && r.Guests > 0 {
+			guests = "other guests"
+		}
+	}
+	if len(nodes) == 0 {
+		return format.Text{}
+	}
+
+	slices.SortFunc(nodes, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
+
+	return format.Textf("it is unknown which %s ran on %s", guests, checker.ListNodes(nodes))
+}
+
+func guestsClause(f *facts.Facts, fences []outage.Reset) format.Text {
+	guests, awaited := 0, 0
+	var again []outage.Restart
+	for _, r := range fences {
+		guests, awaited, again = guests+r.Guests, awaited+r.Awaited, append(again, r.Again...)
+	}
+
+	var hosts []checker.NodeRef
+	for _, g := range again {
+		if host := (checker.NodeRef{ID: f.NodeID(g.Node), Name: g.Node}); !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+
+	down := guests - len(again)
+	runs := format.Textf("%s %s again", format.Count(len(again), "guest"), format.Plural(len(again), "runs", "run"))
+	switch where := facts.GroupOf(f, hosts); where.Kind {
+	case incident.TargetAllNodes:
+	case incident.TargetSite:
+		runs = format.Textf("%s in %s", runs, where)
+	default:
+		runs = format.Textf("%s on %s", runs, where)
+	}
+
+	switch {
+	case guests == 0:
+		return format.Text{}
+	case down <= 0:
+		return runs
+	case !f.Daemon.Quorate():
+		return format.Textf("%s went down, and this side cannot see whether HA has restarted any", format.Count(guests, "guest"))
+	case len(again) > 0:
+		return format.Textf("%s, and %d %s still down", runs, down, format.Plural(down, "is", "are"))
+	case awaited > 0:
+		return format.Textf("%s %s down, and HA has yet to restart %d of them", format.Count(down, "guest"), format.Plural(down, "is", "are"), awaited)
+	}
+
+	return format.Textf("%s %s still down", format.Count(down, "guest"), format.Plural(down, "is", "are"))
+}

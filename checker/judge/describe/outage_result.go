@@ -1,0 +1,210 @@
+package describe
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file records what a cut has come to, and what it has cost.
+
+const (
+	// longestStep is the longest time between two Steps that counts as observed.
+	longestStep = 5 * time.Second
+
+	// sameCutWithin is how far apart two agents may date the beginning of one cut.
+	sameCutWithin = 5 * time.Second
+)
+
+// storeResults adds this Step to the result of the outage that the present cut, or the missing nodes, belong to.
+func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, passed time.Duration) {
+	entryOf := func(i *checker.Incident) *checker.Incident {
+		if i.Alarm.Raised() {
+			return i
+		}
+		return cmp.Or(open.WithKey(i.PartOf), entry)
+	}
+
+	if i := DividingIncident(f, open); i != nil {
+		followResult(f, entryOf(i), open, passed)
+	}
+
+	// A forced quorum has an incident of its own, and nodes that boot one after the other need no message.
+	if i := DepartureIncident(f, open); i != nil && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, facts.NeverSeen)) == 0 {
+		noteSideResult(f, entryOf(i), open)
+	}
+}
+
+// noteSideResult copies the quorum result of this node's side to an entry, unless an open one has it already.
+func noteSideResult(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
+	s := &f.OwnSide
+	has := func(o checker.Incident) bool { return o.Result.Fate == s.Result && !o.Result.At.Before(s.NewsAt) }
+
+	if s.Result != "" && s.Result != facts.ResultOutside && !slices.ContainsFunc(open, has) {
+		r := &i.Result
+		r.Fate, r.Side, r.At, r.NewsTo = s.Result, f.Refs(s.Side), f.Now, s.NewsTo
+	}
+}
+
+// followResult adds this Step to the result in an entry.
+func followResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, passed time.Duration) {
+	result, r := facts.ResultOfCut(f), &i.Result
+	if result == "" {
+		return
+	}
+	if result == f.OwnSide.Result {
+		noteSideResult(f, i, open)
+	}
+
+	if passed < 0 || passed > longestStep {
+		passed = 0
+	}
+
+	switch result {
+	case outage.ResultUnsettled:
+	case outage.ResultForced:
+		r.ForcedFor += checker.Seconds(passed)
+	default:
+		countStopped(f.Split, r, passed)
+	}
+
+	if result == outage.ResultRuns || result == outage.ResultForced {
+		seen := func(p checker.Partition) bool { return p.Apart && p.Quorate && p.Basis == checker.BasisObserved }
+		r.BothSeen = r.BothSeen || slices.ContainsFunc(f.Split.Partitions[1:], seen)
+		r.BothSides = r.BothSides || r.BothSeen
+	}
+}
+
+// countStopped adds the nodes that have no quorum now.
+func countStopped(o *checker.Outcome, r *outage.Result, passed time.Duration) {
+	if len(o.Loses) == 0 {
+		return
+	}
+
+	r.StoppedFor += checker.Seconds(passed)
+	for _, p := range o.Partitions {
+		if p.Quorate || p.Basis == checker.BasisUnknown {
+			continue
+		}
+		for _, n := range p.Nodes {
+			if !slices.Contains(r.Stopped, n) {
+				r.Stopped = append(slices.Clip(r.Stopped), n)
+				r.Presumed = r.Presumed || p.Basis != checker.BasisObserved
+			}
+		}
+	}
+}
+
+// noteOtherSide looks at the nodes that return to a side with forced quorum. Those that have seen the cut begin were
+// running, so they had quorum, too, if their votes suffice and they were not known to be divided themselves.
+func noteOtherSide(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
+	r := &i.Result
+	if r.ForcedFor == 0 || r.BothSides {
+		return
+	}
+
+	var ran []uint32
+	for _, v := range f.Views {
+		// A node that was off has the incident from this one, and a node without Corosync had no vote.
+		if p := f.Peer(v.Node); p == nil || p.State.AgentRestarted.After(i.Since) || p.State.StoppedAt.After(i.Since) {
+			continue
+		}
+
+		for _, theirs := range v.Incidents {
+			sawCut := v.At.Add(-theirs.Age).Sub(i.Since).Abs() <= sameCutWithin
+			if sawCut && f.Current(v) && i.Place.Separates(v.Node, f.Local.ID) && !slices.Contains(ran, v.Node) {
+				ran = append(ran, v.Node)
+			}
+		}
+	}
+
+	for k := range open {
+		ran = slices.DeleteFunc(ran, func(node uint32) bool { return slices.Contains(checker.IDsOf(open[k].Result.Stopped), node) })
+	}
+
+	r.BothSides = len(ran) > 0 && facts.QuorateAsConfigured(f, ran, true)
+}
+
+// costOf words what an incident has cost. It is empty if the cluster was never divided.
+func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
+	r := &i.Result
+	forced := format.Rough(max(time.Second, r.ForcedFor.Duration()))
+	stopped := format.Rough(max(time.Second, r.StoppedFor.Duration()))
+
+	var first format.Text
+	switch who := facts.GroupOf(f, r.Stopped); {
+	case r.BothSides && r.ForcedFor > 0:
+		first = format.Textf("both sides%s had quorum for %s: look for guests that ran twice", checker.HedgeWord(!r.BothSeen), forced)
+	case r.BothSides:
+		first = format.Textf("both sides had quorum: look for guests that ran twice")
+	case r.ForcedFor > 0:
+		first = format.Textf("quorum was forced for %s: if the other side ran, guests may have run twice", forced)
+	case len(r.Stopped) == 0, i.Cause.IsLocal(): // The fault of a node itself says more than its missing quorum.
+		return nil
+	case wereOff(i):
+		return []format.Text{format.Textf("%s %s down for %s", who, who.Verb("was", "were"), stopped)}
+	default:
+		first = format.Textf("%s%s had no quorum for %s", who, checker.HedgeWord(r.Presumed), stopped)
+	}
+
+	if resets := resetCostOf(f, i); !resets.IsZero() {
+		return []format.Text{first, resets}
+	}
+
+	return []format.Text{first}
+}
+
+// wereOff reports whether all nodes that an incident has stopped went down by themselves, before their watchdogs ran out.
+func wereOff(i *checker.Incident) bool {
+	for _, r := range i.Resets {
+		if r.State != outage.ResetOff {
+			return false
+		}
+	}
+
+	return !slices.ContainsFunc(i.Result.Stopped, func(n checker.NodeRef) bool {
+		return !slices.ContainsFunc(i.Resets, func(r outage.Reset) bool { return r.Node == n.ID })
+	})
+}
+
+// resetCostOf says which nodes were reset. It is empty if that is not known.
+func resetCostOf(f *facts.Facts, i *checker.Incident) format.Text {
+	var reset []checker.NodeRef
+	presumed := false
+	for _, r := range i.Resets {
+		node := checker.NodeRef{ID: r.Node, Name: r.Name}
+		if r.Fenced() && !slices.Contains(reset, node) {
+			reset = append(reset, node)
+			presumed = presumed || r.State == outage.ResetPresumed
+		}
+	}
+
+	doubted := func(n topology.Node) bool { return mayBeFenced(f, n.ID, i.Since) }
+
+	switch {
+	case len(reset) > 0:
+		return format.Textf("%s%s fenced", facts.NamesWithVerb(reset, "was", "were"), checker.HedgeWord(presumed))
+	case f.HA != nil && f.HA.Known && !slices.ContainsFunc(f.Nodes, doubted):
+		return format.TextOf("no node was fenced")
+	}
+
+	return format.Text{}
+}
+
+// mayBeFenced reports whether anything speaks against the statement that a node has not been fenced since a time: some
+// watchdog counts down, or the node was fenced, has started again, or is away and silent.
+func mayBeFenced(f *facts.Facts, node uint32, since time.Time) bool {
+	against := func(r facts.ResetState) bool { return r.Running() || r.Node == node && r.Fenced() && r.At.After(since) }
+
+	w := facts.ResetWitness(f, &facts.ResetState{Reset: outage.Reset{Node: node, Name: f.NodeName(node)}})
+	away := !w.Speaks && f.Peer(node) != nil && f.Absent(node) && !f.Departed(node)
+
+	return slices.ContainsFunc(f.Resets, against) || w.Booted.After(since) || away && !facts.NeverSeen(f, f.Peer(node))
+}

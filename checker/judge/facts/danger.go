@@ -1,0 +1,194 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
+)
+
+// This file is the only one that decides whether the cluster is in danger. The state of the views, the outage and the wait
+// of good news all follow from its result.
+
+// Danger is what endangers the cluster now.
+type Danger struct {
+	outage.Danger
+
+	// Resetting are the nodes whose watchdogs count down, by name.
+	Resetting []checker.NodeRef
+
+	// Stopped are the members whose Corosync has been gone for as long as a cut, so that they swallow the token.
+	Stopped []uint32
+
+	// CorosyncGone says that the ring has decided, and that no cut keeps the missing nodes away: their Corosync does not
+	// run, or this node has never seen them.
+	CorosyncGone bool
+
+	nearAt time.Time // when quorum or a watchdog was last in question
+}
+
+// readDanger gets the Danger of the last Step.
+func readDanger(f *Facts, prev *Danger) Danger {
+	d := Danger{Resetting: resettingNodes(f), Stopped: stoppedMembers(f), CorosyncGone: corosyncGone(f), nearAt: prev.nearAt}
+	d.Threats = threats(f, &d, prev)
+
+	o := f.Split
+	coming := o != nil && !o.Happened
+	d.Decided = d.CorosyncGone || o != nil && o.Transitive && SideDecided(f)
+	d.Loses = LacksQuorum(f) || o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID)
+	d.Repaired, d.FaultyLastLink = AwaitsRing(f), f.FaultyLastLink
+	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming && !slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })
+
+	// A ring counts as unsettled for a minute. That says nothing once the network is sound.
+	restless := f.Ring.Forming || f.Ring.Unsettled && (len(f.Damage) > 0 || f.FaultyLastLink)
+	fence := len(d.Resetting) > 0 || d.Has(outage.Countdown) || d.Has(outage.BadLastLink)
+	if restless || fence || coming || o != nil && !o.Transitive || LacksQuorum(f) {
+		d.nearAt = f.Now
+	}
+	d.Near = f.Within(d.nearAt, policy.ClearAfter)
+
+	return d
+}
+
+// threats returns the reasons for an alarm. One that goes on keeps its time. A lost member or quorum lasts until it is back.
+func threats(f *Facts, d, prev *Danger) (all []outage.Threat) {
+	add := func(kind outage.ThreatKind, node uint32, since time.Time) {
+		if before := prev.Find(kind, node); before != nil {
+			since = before.Since
+		}
+		all = append(all, outage.Threat{Kind: kind, Node: node, Since: since})
+	}
+
+	if ForcedQuorum(f) {
+		add(outage.Forced, 0, f.Now)
+	}
+	for k := range f.Resets {
+		if r := &f.Resets[k].Reset; r.Running() {
+			near := !r.At.IsZero() && r.At.Sub(f.Now) <= policy.NearFence
+			all = append(all, outage.Threat{Kind: outage.Countdown, Node: r.Node, Since: r.Foreseen, Near: near, Own: faultBehind(f, r) != incident.Unknown})
+		}
+	}
+	if f.Shutdown.FaultAt.Equal(f.Now) || prev.Has(outage.NoQuorum) && !f.Daemon.Quorate() {
+		add(outage.NoQuorum, 0, f.Shutdown.LostAt)
+	}
+	for _, p := range f.Peers {
+		id := p.Node.ID
+		if p.IsLoss() || prev.Find(outage.Lost, id) != nil && f.Absent(id) && !f.Daemon.NotRunning() {
+			add(outage.Lost, id, f.Now)
+		}
+	}
+
+	if f.Split != nil && !f.Split.Happened {
+		add(outage.CutOff, 0, f.Split.Since)
+	}
+	for _, node := range d.Stopped {
+		add(outage.CutOff, node, f.Peer(node).KnetSince)
+	}
+	if f.Ring.Stuck {
+		add(outage.Stuck, 0, f.Ring.LostSince)
+	}
+	if len(f.Writes.Last) > 0 {
+		add(outage.BadLastLink, 0, f.Now)
+	}
+
+	return all
+}
+
+// storedThreats returns the losses that stored incidents have. A restarted agent has not seen them begin.
+func storedThreats(open []checker.Incident) (all []outage.Threat) {
+	for k := range open {
+		i := &open[k]
+		if i.NoQuorum {
+			all = append(all, outage.Threat{Kind: outage.NoQuorum, Since: i.Began()})
+		}
+		for _, node := range i.Lost {
+			all = append(all, outage.Threat{Kind: outage.Lost, Node: node, Since: instants.Later(i.Began(), i.Opened)})
+		}
+	}
+
+	return all
+}
+
+// UnsafeReason returns the most important sign that a node has lost quorum, or is about to lose it or to reset, or "". Not each
+// is a threat: most lost tokens cost no member, and a shutdown costs the quorum. usual says that a known fault has cost the token.
+func UnsafeReason(f *Facts, usual bool) checker.ReasonCode {
+	resetting := f.Danger.Resetting
+
+	switch {
+	case slices.Contains(resetting, checker.NodeRef{Name: f.OwnName}):
+		return checker.ReasonReset
+	case f.Split != nil: // It includes the resets of other nodes.
+		return checker.ReasonSplit
+	case len(resetting) > 0:
+		return checker.ReasonReset
+	case LacksQuorum(f):
+		return checker.ReasonNoQuorum
+	case !f.Ring.LostSince.IsZero() && !usual:
+		return checker.ReasonForming
+	case len(PeersWith(f, Expelled)) > 0:
+		return checker.ReasonLost
+	case len(PeersWith(f, MemberWithoutQuorum)) > 0:
+		return checker.ReasonNoQuorum
+	}
+
+	return ""
+}
+
+// unsettles reports whether a peer keeps the ring from counting as settled: it is a member without quorum, if only until it has
+// synchronized, or its Corosync runs outside.
+func unsettles(f *Facts, p *Peer) bool {
+	runs := f.Current(p.View) && p.View.Corosync
+
+	return p.Member == checker.Yes && runs && !p.View.Quorate || !p.Lost() && Expelled(f, p)
+}
+
+// resettingNodes returns the nodes whose watchdogs count down. Another node whose time is over has been reset already.
+func resettingNodes(f *Facts) (nodes []checker.NodeRef) {
+	if f.HA == nil {
+		return nil
+	}
+
+	for i := range f.HA.Nodes {
+		n := &f.HA.Nodes[i]
+		if n.Counting == checker.Yes && (n.Reset == nil || n.Reset.Latest > 0 || n.Name == f.OwnName) {
+			nodes = append(nodes, checker.NodeRef{Name: n.Name})
+		}
+	}
+
+	return nodes
+}
+
+func stoppedMembers(f *Facts) (nodes []uint32) {
+	for _, p := range f.Peers {
+		if p.Member == checker.Yes && p.Knet == checker.KnetDisconnected && CorosyncStopped(f, p) && f.Ago(p.KnetSince) >= f.CutAfter {
+			nodes = append(nodes, p.Node.ID)
+		}
+	}
+
+	return nodes
+}
+
+func corosyncGone(f *Facts) bool {
+	d := &f.Daemon
+	if f.Split != nil || d.Members == nil || len(d.Members) == len(f.Nodes) {
+		return false
+	}
+
+	undecided := f.Ring.Forming && !slices.Equal(f.OwnSide.Side, d.Members) || !d.Decided(d.Members)
+	gone := PeersWith(f, func(f *Facts, p *Peer) bool {
+		left := p.Member == checker.No && p.State.Left == LeftCleanly && !CorosyncRuns(f, p.Node.ID)
+
+		return CorosyncStopped(f, p) || left || NeverSeen(f, p)
+	})
+
+	return !undecided && len(gone)+len(d.Members) == len(f.Nodes)
+}
+
+// SideDecided reports whether Corosync has decided about this node's side of the present cut. There must be one.
+func SideDecided(f *Facts) bool {
+	return f.Split.Happened && f.Split.Partitions[0].Basis == checker.BasisObserved
+}
