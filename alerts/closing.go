@@ -74,7 +74,7 @@ func ended(r *checker.Report, name string, e Entry) (a checker.Alert, known bool
 func (l *ledger) aboutMissed(now time.Time, r *checker.Report) (all []due) {
 	for k := range r.Past {
 		i := &r.Past[k]
-		if i.Worst < checker.Critical || !i.Ended.After(l.Begun) || now.Sub(i.Ended) > policy.MissedFor || l.open[i.Key] {
+		if i.Worst < checker.Critical || !i.Paged.After(l.Begun) || now.Sub(i.Paged) > policy.MissedFor || l.open[i.Key] {
 			continue
 		}
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
@@ -57,7 +56,7 @@ func TestEndOfEarlierIncidentIsNotRepeated(t *testing.T) {
 // TestFaultOfHAKeepsItsKey: an alert that another node sent while an LRM was already stuck is not about that LRM.
 func TestFaultOfHAKeepsItsKey(t *testing.T) {
 	since := time.Date(2026, 12, 26, 12, 5, 14, 0, time.UTC)
-	i := checker.Incident{Key: "ha/lrm", HAFault: incident.HALRM, Since: since, Opened: since.Add(2 * time.Minute)}
+	i := checker.Incident{Key: "ha/lrm", Since: since, Opened: since.Add(2 * time.Minute)}
 	sent := map[string]Entry{"1": {Severity: checker.Critical, By: 1, At: since.Add(40 * time.Second)}}
 
 	l := ledger{Memory: Memory{Sent: sent}, node: 2, open: map[string]bool{}}

@@ -164,6 +164,8 @@ func (in InstructionWords) onNodes() wording {
 		return step(calm).note("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
 		return step("wait and change nothing: Corosync needs a moment to use the repaired network")
+	case incident.ActionWatch:
+		return step("change nothing yet: the agents have not found the place of the fault").note("`quorumwatch top` shows all paths")
 	case incident.ActionAwaitHA:
 		return step("wait and change nothing: HA starts the guests when the old locks have expired").note("`ha-manager status` shows its progress")
 	case incident.ActionReadLog:

@@ -4,5 +4,5 @@ import "github.com/quorumwatch/quorumwatch/checker/incident"
 
 // Record returns the faults of the Report as lists and pages about the past show them: see incident.Record.
 func (r *Report) Record() (open, past []Incident) {
-	return incident.Record(r.Incidents, r.Lasting, r.Past)
+	return incident.Record(incident.OnePerFault(r.Incidents, r.Lasting, r.Past))
 }

@@ -54,7 +54,7 @@ type Report struct {
 	Outage    *outage.Outage  `json:"outage,omitempty"`  // the present one, or else the last
 	Noted     []Incident      `json:"noted,omitempty"`   // faults that cost too little to be incidents, or are too new to tell
 	Past      []Incident      `json:"past"`              // ended ones, newest first
-	Lasting   []Incident      `json:"lasting,omitempty"` // faults that have outlasted their incidents, newest first
+	Lasting   []Incident      `json:"lasting,omitempty"` // the ended ones whose faults go on
 	Alerts    Alerts          `json:"-"`                 // what receivers should know of it
 	Silence   *Silence        `json:"silence,omitempty"`
 	Findings  []Finding       `json:"findings"` // worst first

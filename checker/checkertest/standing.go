@@ -75,3 +75,16 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 
 	return s
 }
+
+// WithOwnMachine returns a report whose machines are only the reporting node with its present cabling, unless it lists some.
+func WithOwnMachine(r *checker.Report) *checker.Report {
+	if r.Standing == nil || r.Standing.Cabling == nil || len(r.Standing.Machines) > 0 {
+		return r
+	}
+
+	report, s := *r, *r.Standing
+	s.Machines = []checker.Machine{{Node: r.Node, Ports: s.Ports, Cabling: *s.Cabling}}
+	report.Standing = &s
+
+	return &report
+}

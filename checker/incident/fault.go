@@ -91,7 +91,7 @@ const (
 	EffectUnsettled   EffectKind = "unsettled"    // the ring forms again and again
 	EffectLastLink    EffectKind = "last-link"    // no other link works there
 	EffectOutlook     EffectKind = "outlook"      // Incident.Outlook has the figures
-	EffectFlaps       EffectKind = "flaps"        // Line.Flaps or Incident.Flaps has the number
+	EffectFlaps       EffectKind = "flaps"        // Line.Flaps or the Verdict has the number
 	EffectAtStake     EffectKind = "at-stake"     // what a further failure would cost
 	EffectMayFence    EffectKind = "may-fence"    // the link is too bad for HA, and must not become the last one
 	EffectOutcome     EffectKind = "outcome"      // the Outcome of the Report has the figures

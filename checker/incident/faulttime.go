@@ -28,10 +28,10 @@ type Period struct {
 	// WorstLoss counts those of the worst period in that time.
 	WorstLoss period.Count `json:"worst_loss,omitzero"`
 
-	// Lasts says that the incident has ended, and its fault has not.
+	// Lasts says that the alert has ended, and its fault has not.
 	Lasts bool `json:"lasts,omitempty"`
 
-	// Opened is when the first incident of the fault opened. It is zero if that is the incident's own time.
+	// Opened is when the first alert about the fault opened. It is zero if that is the incident's own time.
 	Opened time.Time `json:"opened,omitzero"`
 }
 
@@ -130,31 +130,29 @@ func (s *State) followPeriod(e *Evidence, i *Incident) {
 
 	if line := i.Line; line != nil && !line.Last.IsZero() && i.fits(line) {
 		i.seenAt(line.Last)
-		if from, _ := Span(i); line.First.Before(from) && line.First.After(EndOfPrevious(i, s.Past, s.Lasting)) {
+		if from, _ := Span(i); line.First.Before(from) && line.First.After(EndOfPrevious(i, s.Past)) {
 			i.Period.From = line.First
 		}
 	}
 
 	if e.Periods != s.periods {
-		i.followPaths(e.Periods, EndOfPrevious(i, s.Past, s.Lasting))
+		i.followPaths(e.Periods, EndOfPrevious(i, s.Past))
 	}
 }
 
 // EndOfPrevious returns the last sign of the faults that the place of an incident had before. It is zero if there were none.
-func EndOfPrevious(i *Incident, others ...[]Incident) (end time.Time) {
-	for _, list := range others {
-		for k := range list {
-			if o := &list[k]; o.Key == i.Key && !o.Ended.IsZero() && o.firstOpened().Before(i.firstOpened()) {
-				_, to := Span(o)
-				end = instants.Later(end, to)
-			}
+func EndOfPrevious(i *Incident, past []Incident) (end time.Time) {
+	for k := range past {
+		if o := &past[k]; o.Key == i.Key && !o.Ended.IsZero() && o.firstOpened().Before(i.firstOpened()) {
+			_, to := Span(o)
+			end = instants.Later(end, to)
 		}
 	}
 
 	return end
 }
 
-// firstOpened returns when the first incident of the fault opened. Together with the key it names the fault.
+// firstOpened returns when the first alert about the fault opened. Together with the key it names the fault.
 func (i *Incident) firstOpened() time.Time { return cmp.Or(i.Period.Opened, i.Opened) }
 
 const (

@@ -174,3 +174,28 @@ func (i *Incident) lossHasStopped(account *period.Account) bool {
 
 	return i.Period.Loss.Ratio()*float64(since.Sent) >= missedPackets || since.Over.Duration() > stoppedAfter*time.Duration(len(courses))
 }
+
+// lineIsRepaired reports whether the periods show that a loss or a queue has ended. Its symptoms and its forecast outlast it.
+// A fault that has paused before may come back, so only the policy can tell that it has ended.
+func (i *Incident) lineIsRepaired(account *period.Account) bool {
+	courses := i.courses(account)
+	counted := i.Period.Loss.Lost > 0
+	if len(courses) == 0 || !counted && i.Queue.Longest == 0 {
+		return false
+	}
+
+	from, _ := Span(i)
+	pause := func(p period.Period) bool {
+		return p.Condition == period.Sound && p.From.After(from.Add(timeError)) && p.To.Sub(p.From) >= policy.Apart
+	}
+	for _, c := range courses {
+		raised := i.Unusual != nil && (c.Present.RoundTrip.Typical-i.Unusual.Usual.Mean).Duration() >= policy.UnusualDelay/2
+		if c.IsDown || c.Present.Condition != period.Sound || raised || slices.ContainsFunc(c.Past, pause) {
+			return false
+		}
+	}
+
+	ended := func(c *period.Course) bool { return len(c.Past) > 0 && c.Present.From.After(from) }
+
+	return counted && i.lossHasStopped(account) || !counted && slices.ContainsFunc(courses, ended)
+}

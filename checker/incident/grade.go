@@ -21,7 +21,9 @@ func (s *State) grade(e *Evidence) {
 			open = append(open, i)
 		case i.shown():
 			i.restorePreviousWords()
-			s.keepLasting(e, &i)
+			if s.goesOn(e, &i, false) {
+				i.outlast(e)
+			}
 			s.Past = i.end(e.Now, s.Past)
 		}
 	}
@@ -57,9 +59,8 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	s.judge(e, i)
 	i.judgeCause(e.Now)
 	i.followLevel(e.Now, i.HasKey(e.Entry))
-	s.continueLasting(e.Now, i)
+	s.resume(e.Now, i)
 	s.followPeriod(e, i)
-	i.fillCounts()
 	i.classify()
 }
 
@@ -98,7 +99,7 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	_, i.Period.To = Span(i)
 	i.Line = cmp.Or(i.Line, i.pastLine)
 	i.Advice, i.Instruction = format.Text{}, Instruction{}
-	return append([]Incident{*i}, past[:min(len(past), maxPast-1)]...)
+	return withoutOldest(append([]Incident{*i}, past...))
 }
 
 // consequences updates what the incident has cost and what it is expected to cost. Nodes that have lost each other

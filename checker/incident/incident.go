@@ -81,9 +81,6 @@ type Incident struct {
 	// Peak is zero unless the incident is that of a Condition.
 	Peak Peak `json:"peak,omitzero"`
 
-	// HAFault is set if HA itself does not work.
-	HAFault HAFault `json:"ha_fault,omitempty"`
-
 	// Line is what its paths do to packets over a long time, if that is known.
 	Line *PersistentFault `json:"line,omitempty"`
 
@@ -101,15 +98,6 @@ type Incident struct {
 
 	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
 	Helped time.Time `json:"helped,omitzero"`
-
-	// Recurrence is zero unless the incident has had a full queue or clear loss.
-	Recurrence Recurrence `json:"recurrence,omitzero"`
-
-	// Outages counts how often one of several links has gone down. It is zero for other faults.
-	Outages Recurrence `json:"outages,omitzero"`
-
-	// Flaps is zero unless the fault is a member of a bond.
-	Flaps Flaps `json:"flaps,omitzero"`
 
 	// Probes is the count of the newest lossy period of its paths. A Line later replaces it.
 	Probes period.Count `json:"probes,omitzero"`
@@ -156,6 +144,8 @@ type Incident struct {
 	ofPeriods   policy.Span   // the time that its periods last gave, which they may correct
 	stallLength time.Duration // of its newest stall
 	flowsTimed  bool          // this node knows when its faulty flows last lost a packet; a peer does not tell that
+
+	lastCounts counts // from before its level fell, or from a file
 
 	resting bool          // see rest.go
 	before  *judgement    // from before it last came back

@@ -7,52 +7,54 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Recurrence counts the episodes of a fault at one place, including those of earlier incidents.
-type Recurrence struct {
-	Count int `json:"count"`
+// counts has the keys of the JSON form that follow from the Verdict. docs/report-schema.md explains them.
+type counts struct {
+	Recurrence episodes `json:"recurrence,omitzero"`
+	Outages    episodes `json:"outages,omitzero"`
+	Flaps      struct {
+		Count int       `json:"count"`
+		Last  time.Time `json:"last"`
+	} `json:"flaps,omitzero"`
+}
 
-	// First is when the first episode began. The newest has lasted from Began to Last.
-	First time.Time `json:"first"`
-	Began time.Time `json:"began"`
-	Last  time.Time `json:"last"`
-
-	// LongestPause is the longest time between two of them.
+type episodes struct {
+	Count        int            `json:"count"`
+	First        time.Time      `json:"first"`
+	Began        time.Time      `json:"began"`
+	Last         time.Time      `json:"last"`
 	LongestPause format.Seconds `json:"longest_pause,omitempty"`
-
-	// OfQueue is true for a full queue, and false for packet loss.
-	OfQueue bool `json:"of_queue,omitempty"`
-
-	// Matters is false while they have only weakened one of several links.
-	Matters bool `json:"matters,omitempty"`
+	OfQueue      bool           `json:"of_queue,omitempty"`
+	Matters      bool           `json:"matters,omitempty"`
 }
 
-// Flaps counts how often Corosync has taken a link down for a moment, on any node.
-type Flaps struct {
-	Count int       `json:"count"`
-	Last  time.Time `json:"last"`
-
-	// Heavy is true while the faulty member loses so much that a split is likely.
-	Heavy bool `json:"-"`
-}
-
-// fillCounts sets the counters in the JSON form, which follow from the Verdict.
-func (i *Incident) fillCounts() {
+func (i *Incident) counts() (all counts) {
 	v := &i.Verdict
-	if v.Level == policy.Noted { // An incident that ends keeps its counts.
-		return
+	if v.Level == policy.Noted || i.lastCounts != all {
+		return i.lastCounts
 	}
 
 	c := v.Occurrences()
-	counted := Recurrence{Count: c.Count, First: c.First, Began: c.Began, Last: c.Last, LongestPause: c.LongestPause}
-	i.Recurrence, i.Outages, i.Flaps = Recurrence{}, Recurrence{}, Flaps{}
+	counted := episodes{Count: c.Count, First: c.First, Began: c.Began, Last: c.Last, LongestPause: c.LongestPause}
 
 	switch {
 	case i.Cause.IsLossOrDelay():
 		counted.OfQueue, counted.Matters = i.Queue.Longest > 0, v.Level >= policy.Costly
-		i.Recurrence = counted
+		all.Recurrence = counted
 	case i.Cause == Flows:
-		i.Flaps = Flaps{Count: v.Seen.Count, Last: v.Seen.Last, Heavy: v.Level == policy.Urgent}
+		all.Flaps.Count, all.Flaps.Last = v.Seen.Count, v.Seen.Last
 	case v.Kind == policy.Cut && i.onPaths() && i.Place.Link != AllLinks:
-		i.Outages = counted
+		all.Outages = counted
 	}
+
+	return all
+}
+
+// setVerdict sets the Verdict. One whose level has fallen counts nothing, so the incident keeps its last counts.
+func (i *Incident) setVerdict(v policy.Assessment) {
+	var last counts
+	if v.Level == policy.Noted {
+		last = i.counts()
+	}
+
+	i.Verdict, i.lastCounts = v, last
 }

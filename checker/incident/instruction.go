@@ -94,6 +94,7 @@ const (
 	ActionFindCause Action = "find-cause" // the fault has ended
 	ActionReadLog   Action = "read-log"   // nothing explains what the ring has lost
 	ActionAwaitRing Action = "await-ring" // the paths work again, and Corosync has yet to take the nodes back
+	ActionWatch     Action = "watch"      // something is wrong, and its place is not known yet
 	ActionAwaitHA   Action = "await-ha"   // HA has yet to start the guests of fenced nodes
 )
 

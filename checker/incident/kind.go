@@ -195,11 +195,8 @@ func (i *Incident) Traits() Traits {
 	return *firstKind(func(t *Traits) bool { return t.Cause == i.Cause })
 }
 
-// classify sets the fields that follow from the kind.
-func (i *Incident) classify() {
-	t := i.Traits()
-	i.Kind, i.HAFault = t.Kind, t.HAFault
-}
+// classify sets the kind.
+func (i *Incident) classify() { i.Kind = i.Traits().Kind }
 
 // Forced reports whether quorum is or was forced during an incident.
 func (i *Incident) Forced() bool {

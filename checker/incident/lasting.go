@@ -8,84 +8,82 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// An incident follows its alert. That ends when Corosync tolerates a line, or when a cut takes its place, although the line
-// still loses packets. State.Lasting keeps such a fault until it is repaired, and the next incident there continues it.
-// No level or state depends on that list.
+// A fault has one record until its repair. Its alert may end before that: when Corosync tolerates a line, or when a cut takes its
+// place. The record then waits among the past ones with Period.Lasts, and the next alert about that line takes it back.
+// No level or state depends on a record that waits.
 
-// A State keeps maxLasting of these faults. It forgets the repaired ones first.
-const maxLasting = 10
-
-// keepLasting notes what becomes of the fault of an incident that ends. It reports whether that is one of the lasting faults.
-func (s *State) keepLasting(e *Evidence, i *Incident) bool {
-	k := indexOfFault(s.Lasting, i)
-	line := e.lineOf(i)
-	goesOn := line != nil && i.Cause.IsLossOrDelay() && i.Removed.IsZero() && !i.LineWasRise()
-
-	if cutShort := i.Severity != OK; cutShort && k >= 0 { // A cut hides the line, and does not repair it.
-		goesOn = goesOn || s.Lasting[k].Period.Lasts
+// Lasting returns the past incidents whose faults go on.
+func Lasting(past []Incident) (all []Incident) {
+	for k := range past {
+		if past[k].Period.Lasts {
+			all = append(all, past[k])
+		}
 	}
 
-	if k < 0 && (!goesOn || s.lastingAt(i.Key) != nil) {
+	return all
+}
+
+// goesOn reports whether the fault of an incident outlasts its alert. hidden says that a cut has taken its place.
+func (s *State) goesOn(e *Evidence, i *Incident, hidden bool) bool {
+	if s.lastingAt(i.Key) >= 0 || !i.Removed.IsZero() || i.LineWasRise() {
 		return false
 	}
-	i.Period.Lasts, i.Period.Opened = goesOn, i.firstOpened()
-
-	fault := *i
-	if goesOn && i.Severity == OK {
-		fault.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool { return x.Kind == EventSeverity && x.At.Equal(e.Now) })
-		fault.note(e.Now, EventOutlasts, "no more messages are sent about it, but the fault has not ended")
+	if i.resumed() {
+		return hidden || e.lineOf(i) != nil
 	}
 
-	others := slices.Clone(s.Lasting)
-	if k >= 0 {
-		fault.includeEarlier(&others[k])
-		others = slices.Delete(others, k, k+1)
-	}
-	fault.Line = cmp.Or(line, fault.Line)
-
-	s.Lasting = withoutOldest(append(fault.end(e.Now, nil), others...))
-
-	return true
+	return i.Cause.IsLossOrDelay() && e.lineOf(i) != nil
 }
 
-// withoutOldest drops one fault from a list that is too long.
-func withoutOldest(faults []Incident) []Incident {
-	if len(faults) <= maxLasting {
-		return faults
+// outlast notes that the fault of an incident goes on after its alert.
+func (i *Incident) outlast(e *Evidence) {
+	i.Period.Lasts, i.Period.Opened = true, i.firstOpened()
+	if i.Line = cmp.Or(e.lineOf(i), i.Line, i.pastLine); i.Line != nil && !i.Cause.IsLossOrDelay() {
+		i.Cause = i.Line.Cause // The first seconds of a cut have had another.
+		i.classify()
 	}
 
-	for k := len(faults) - 1; k >= 0; k-- {
-		if !faults[k].Period.Lasts {
-			return slices.Delete(faults, k, k+1)
-		}
+	if i.Severity == OK {
+		i.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool { return x.Kind == EventSeverity && x.At.Equal(e.Now) })
+		i.note(e.Now, EventOutlasts, "no more messages are sent about it, but the fault has not ended")
 	}
-
-	return faults[:maxLasting]
+	i.Severity = OK
 }
 
-// continueLasting makes a new incident a part of the fault that lasts at its place. A cut, a queue or an alarm is a fault of its own.
-func (s *State) continueLasting(now time.Time, i *Incident) {
-	switch fault := s.lastingAt(i.Key); {
-	case fault == nil || fault.Line == nil:
-	case i.sameFault(fault):
-		if i.Cause == Cut && i.Silent { // In its first seconds it has looked like the line.
-			i.Period = Period{From: instants.Later(i.Since, i.renewed), To: i.Period.To, Opened: now}
-		}
-	case i.Cause == fault.Cause && !i.Alarmed() && i.fits(fault.Line):
+// resumed reports whether an incident is about a fault that has had an earlier alert.
+func (i *Incident) resumed() bool { return i.firstOpened().Before(i.Opened) }
+
+// resume gives an incident the times of the fault that lasts at its place, and its record once it has an alert. A cut, a queue or
+// an alarm is a fault of its own. The entry of an outage is never resumed, because the next outage needs another one.
+func (s *State) resume(now time.Time, i *Incident) {
+	k := s.lastingAt(i.Key)
+	if k < 0 || s.Past[k].Line == nil {
+		return
+	}
+
+	fault := s.Past[k]
+	switch sameLine := i.Cause == fault.Cause && !i.Alarmed() && i.fits(fault.Line); {
+	case !sameLine && i.resumed(): // In its first seconds it has looked like the line.
+		i.Period = Period{From: instants.Later(i.Since, i.renewed), To: i.Period.To}
+	case !sameLine:
+	case fault.Alarm.Raised() && i.shown():
+		s.Past = slices.Clone(s.Past)
+		s.Past[k].Period.Lasts = false
+		i.Period = Period{From: now}
+	default:
 		i.Period = fault.Period
-		i.Period.From, _ = Span(fault)
+		i.Period.From, _ = Span(&fault)
 		i.Period.Lasts = false
+
+		if i.shown() {
+			i.includeEarlier(&fault)
+			s.Past = slices.Delete(slices.Clone(s.Past), k, k+1)
+		}
 	}
 }
 
-// continuesLasting reports whether an incident is about the fault that lasts at its place.
-func (s *State) continuesLasting(i *Incident) bool {
-	fault := s.lastingAt(i.Key)
-
-	return fault != nil && i.sameFault(fault)
-}
-
-// followLasting prolongs the lasting faults, and ends those that are repaired. retuned says that Corosync has new timers.
+// followLasting prolongs the faults that last without an alert, and ends those that are repaired. retuned says that Corosync has
+// new timers.
 func (s *State) followLasting(e *Evidence, retuned bool) {
 	const newTimers = "corosync.conf has changed the timers"
 
@@ -94,14 +92,14 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 			i.note(e.Now, EventTimers, newTimers)
 		}
 	}
-	if !slices.ContainsFunc(s.Lasting, func(fault Incident) bool { return fault.Period.Lasts }) {
+	if !slices.ContainsFunc(s.Past, lasts) || e.Periods == s.periods && !retuned {
 		return
 	}
 
-	s.Lasting = slices.Clone(s.Lasting)
-	for k := range s.Lasting {
-		fault := &s.Lasting[k]
-		if i := s.Open.find(fault.Key); !fault.Period.Lasts || i != nil && i.shown() && i.sameFault(fault) {
+	s.Past = slices.Clone(s.Past)
+	for k := range s.Past {
+		fault := &s.Past[k]
+		if !fault.Period.Lasts {
 			continue
 		}
 
@@ -117,6 +115,24 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 			fault.Period.Lasts, fault.Tolerated, fault.Ended = false, false, e.Now
 		}
 	}
+	newestFirst(s.Past)
+}
+
+func lasts(i Incident) bool { return i.Period.Lasts }
+
+func newestFirst(past []Incident) {
+	slices.SortStableFunc(past, func(a, b Incident) int { return b.Ended.Compare(a.Ended) })
+}
+
+// withoutOldest drops the oldest fault that has ended from a list that is too long.
+func withoutOldest(past []Incident) []Incident {
+	for k := len(past) - 1; k >= 0 && len(past) > maxPast; k-- {
+		if !past[k].Period.Lasts {
+			return slices.Delete(past, k, k+1)
+		}
+	}
+
+	return past[:min(len(past), maxPast)]
 }
 
 // hasStopped reports whether the paths of a fault have been measured for long enough without it. That the loss analysis has no
@@ -152,23 +168,15 @@ func (e *Evidence) lineOf(i *Incident) *PersistentFault {
 	return nil
 }
 
-// lastingAt returns the fault with a key that has not been repaired, or nil.
-func (s *State) lastingAt(key string) *Incident {
-	if k := slices.IndexFunc(s.Lasting, func(fault Incident) bool { return fault.Key == key && fault.Period.Lasts }); k >= 0 {
-		return &s.Lasting[k]
+// lastingAt returns the position of the past incident with a key whose fault goes on, or -1.
+func (s *State) lastingAt(key string) int {
+	for k := range s.Past {
+		if s.Past[k].Period.Lasts && s.Past[k].Key == key {
+			return k
+		}
 	}
 
-	return nil
-}
-
-// sameFault reports whether an incident is a part of a fault that has outlasted an incident.
-func (i *Incident) sameFault(fault *Incident) bool {
-	return i.Period.Opened.Equal(fault.Period.Opened) && (i.Key == fault.Key || slices.Contains(i.Former, fault.Key))
-}
-
-// indexOfFault returns the position of the lasting fault that an incident is a part of, or -1.
-func indexOfFault(lasting []Incident, i *Incident) int {
-	return slices.IndexFunc(lasting, func(fault Incident) bool { return i.sameFault(&fault) })
+	return -1
 }
 
 // includeEarlier adds the events and costs that the fault has had before this incident.
@@ -177,8 +185,6 @@ func (i *Incident) includeEarlier(fault *Incident) {
 
 	i.Timeline = shorten(slices.Concat(fault.Timeline, slices.DeleteFunc(slices.Clone(i.Timeline), known)))
 	i.TokenLosses += fault.TokenLosses
-	i.Resets = slices.Concat(fault.Resets, i.Resets)
-	i.Split = cmp.Or(fault.Split, i.Split)
 	i.Worst = max(i.Worst, fault.Worst)
 	i.WorstGap = max(i.WorstGap, fault.WorstGap)
 }

@@ -10,14 +10,15 @@ func TestCutKeepsLastingFault(t *testing.T) {
 	opened := time.Date(2000, 1, 1, 0, 0, 40, 0, time.UTC)
 	cutAt := opened.Add(4 * time.Minute)
 
-	fault := Incident{Key: "3", Cause: Loss, Worst: Warning, Named: Place{Side: []uint32{3}}, Period: Period{From: opened, Opened: opened, Lasts: true}}
-	reopened := fault
-	reopened.Severity, reopened.Since, reopened.Period.Lasts = Warning, cutAt, false
+	reopened := Incident{
+		Key: "3", Cause: Loss, Severity: Warning, Worst: Warning, Named: Place{Side: []uint32{3}},
+		Since: cutAt, Opened: cutAt, Period: Period{From: opened, Opened: opened},
+	}
 
-	s := State{Open: []Incident{reopened}, Lasting: []Incident{fault}}
+	s := State{Open: []Incident{reopened}}
 	s.beginCut(&Evidence{Now: cutAt.Add(3 * time.Second)}, reopened, cutAt)
 
-	if len(s.Lasting) != 1 || s.lastingAt("3") == nil {
-		t.Errorf("the cut has ended the fault of the line: %+v", s.Lasting)
+	if len(s.Past) != 1 || s.lastingAt("3") < 0 {
+		t.Errorf("the cut has ended the fault of the line: %+v", s.Past)
 	}
 }

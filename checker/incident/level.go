@@ -172,6 +172,7 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		AllLinks:    i.Place.Link == AllLinks,
 		OnlyLink:    e.Links < 2,
 		LastSpare:   i.onLastSpare(e),
+		Repaired:    !i.Endangers(e.Now) && i.lineIsRepaired(e.Periods),
 	}
 
 	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.
@@ -187,8 +188,9 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		in.Loss = forPolicy(i.Probes)
 	}
 
-	place.Record, i.Verdict = place.Step(in)
-	i.episodes = nil
+	record, verdict := place.Step(in)
+	place.Record, i.episodes = record, nil
+	i.setVerdict(verdict)
 	s.Places = append(s.Places, place)
 	i.followFault(e.Now, before, place.forecast)
 }

@@ -132,7 +132,7 @@ func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 // and in this one. While its persistent fault keeps the level raised, here or on a peer, the incident does not rest.
 func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 	wasSteady := i.Steady
-	ofLine := i.Line != nil && i.fits(i.Line)
+	ofLine := i.Line != nil && i.fits(i.Line) && !i.Verdict.Repaired
 
 	i.Steady = ofLine && (i.Verdict.Foreseen || i.Verdict.TooLossy) && forecast.Known()
 	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.ActiveLevel == policy.Noted && !i.LineWasRise()
@@ -200,16 +200,19 @@ func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 
 	cut := s.begin(e, old.Named, Cut, since)
 	cut.inherit(old)
+	cut.setPlace(old.Place, old.seenPaths())
+	cut.Timeline, cut.Returned, cut.Split, cut.Helped = old.Timeline, old.Returned, old.Split, old.Helped
+	cut.Line, cut.gap = old.Line, old.gap
+
 	switch {
 	case !old.shown():
-	case s.keepLasting(e, &old):
+	case s.goesOn(e, &old, true):
+		old.outlast(e)
+		s.Past = old.end(e.Now, s.Past)
 		cut.Period = Period{From: since, Opened: e.Now}
 	default:
 		cut.Period = old.Period
 	}
-	cut.setPlace(old.Place, old.seenPaths())
-	cut.Timeline, cut.Returned, cut.Split, cut.Helped = old.Timeline, old.Returned, old.Split, old.Helped
-	cut.Line, cut.gap = old.Line, old.gap
 
 	cut.yielded, cut.Verdict.Kind = since, policy.Cut
 	cut.note(since, EventCause, "the cause is now "+Cut.String())

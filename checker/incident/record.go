@@ -5,35 +5,16 @@ import (
 	"time"
 )
 
-// Record turns the incidents of a State into its faults: one for all incidents of a fault, open until it is repaired, and with the
-// times of Span as Since and Warned. The open ones keep their order, before those without an alert. Of the past ones the newest is first.
-func Record(incidents, lasting, ended []Incident) (open, past []Incident) {
-	continued := make([]bool, len(lasting))
-	for _, i := range incidents {
-		if k := indexOfFault(lasting, &i); k >= 0 {
-			continued[k] = true
-			i.includeEarlier(&lasting[k])
-		}
-		open = append(open, Recorded(i))
-	}
-
-	for k, fault := range lasting {
-		switch {
-		case continued[k]:
-		case fault.Period.Lasts:
-			open = append(open, Recorded(fault))
-		default:
-			fault.Severity = OK
-			past = append(past, Recorded(fault))
+// Record sorts incidents by their faults, and not by their alerts: one is open until its fault is repaired, and has the times of Span
+// as Since and Warned. Those with an alert come first.
+func Record(incidents, ended []Incident) (open, past []Incident) {
+	for _, i := range slices.Concat(incidents, ended) {
+		if i = Recorded(i); i.Ended.IsZero() {
+			open = append(open, i)
+		} else {
+			past = append(past, i)
 		}
 	}
-
-	for _, i := range ended {
-		if !i.Period.Lasts && indexOfFault(lasting, &i) < 0 {
-			past = append(past, Recorded(i))
-		}
-	}
-	slices.SortStableFunc(past, func(a, b Incident) int { return b.Ended.Compare(a.Ended) })
 
 	return open, past
 }

@@ -14,10 +14,7 @@ import (
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
 type State struct {
 	Open Open       // including those that are only noted
-	Past []Incident // ended, newest first
-
-	// Lasting has the faults that have outlasted an incident, newest first: see lasting.go.
-	Lasting []Incident `json:",omitempty"`
+	Past []Incident // those whose alerts have ended, newest first; see lasting.go for the faults that go on
 
 	// Places has the episodes of the last hour. They outlast the incidents, so that no cut can erase what a line has done.
 	Places []placeRecord `json:",omitempty"`
@@ -92,10 +89,9 @@ func (s State) Sanitize() State {
 		return i.Key == "" || len(i.Timeline) == 0 || i.Evidence == nil
 	}
 	s.Open, s.Past = slices.DeleteFunc(s.Open, broken), slices.DeleteFunc(s.Past, broken)
-	s.Lasting = slices.DeleteFunc(s.Lasting, broken)
 	s.Open.sort()
 
-	for _, list := range [][]Incident{s.Open, s.Past, s.Lasting} {
+	for _, list := range [][]Incident{s.Open, s.Past} {
 		for k := range list {
 			list[k].classify()
 		}
@@ -136,11 +132,10 @@ func (s State) Step(e Evidence) State {
 // advance returns a copy of the State for the next Step to change.
 func (s *State) advance(e *Evidence, passed time.Duration) State {
 	next := State{
-		At:      e.Now,
-		Past:    s.Past,
-		Lasting: s.Lasting,
-		began:   cmp.Or(s.began, e.Now),
-		costs:   slices.Concat(s.costs, e.Costs),
+		At:    e.Now,
+		Past:  s.Past,
+		began: cmp.Or(s.began, e.Now),
+		costs: slices.Concat(s.costs, e.Costs),
 
 		periods:     s.periods,
 		tokenLostAt: s.tokenLostAt,

@@ -118,7 +118,7 @@ func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fa
 			i.wake(e.Now, f.place, Unknown, f.since)
 		}
 		if f.kind == silent {
-			if f.outlasts(e.GapPasses) && (i.Steady || i.Tolerated || s.continuesLasting(i)) {
+			if f.outlasts(e.GapPasses) && (i.Steady || i.Tolerated || i.resumed()) {
 				i = s.beginCut(e, *i, f.since)
 			}
 			i.renewed = instants.Later(i.renewed, f.since)

@@ -158,11 +158,13 @@ func (i *Incident) takeRise(now time.Time, u unusualPlace) {
 }
 
 // StaysUnusual reports whether the incident is loss or delay, and its paths have not returned to their usual round trips.
-func (i *Incident) StaysUnusual() bool { return i.Unusual != nil && i.Cause.IsLossOrDelay() }
+func (i *Incident) StaysUnusual() bool {
+	return i.Unusual != nil && i.Cause.IsLossOrDelay() && !i.Verdict.Repaired
+}
 
 // Worsens reports whether the round trips of an incident's paths grow, or have not returned to the usual since they were costly.
 func (i *Incident) Worsens() bool {
-	return i.Unusual != nil && (i.Unusual.Growing || i.Verdict.Level >= policy.Costly)
+	return i.Unusual != nil && !i.Verdict.Repaired && (i.Unusual.Growing || i.Verdict.Level >= policy.Costly)
 }
 
 // LineWasRise reports whether the persistent fault of an incident is only the record of unusual round trips that have ended.

@@ -114,19 +114,19 @@ func unsafeSituations() []situation {
 			tooBadForHA(s, 4)
 			s.stride(time.Second / 2)
 		}},
-		{checker.DiagnosisForming, checker.NotSafe, checker.ReasonForming, "", "Corosync has lost its token", func(s *scene) {
+		{checker.DiagnosisForming, checker.NotSafe, checker.ReasonForming, incident.ActionReadLog, "Corosync has lost its token", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Status.SRP.TimeSinceToken = 4 * time.Second })
 			s.stride(time.Second / 2)
 		}},
-		{checker.DiagnosisLost, checker.NotSafe, checker.ReasonLost, "", "b1 is not in the membership", func(s *scene) {
+		{checker.DiagnosisLost, checker.NotSafe, checker.ReasonLost, incident.ActionReadLog, "b1 is not in the membership", func(s *scene) {
 			s.node("b1").left = true
 			s.stride(8 * time.Second)
 		}},
-		{checker.DiagnosisPeerNoQuorum, checker.NotSafe, checker.ReasonNoQuorum, "", "a2 has no quorum", func(s *scene) {
+		{checker.DiagnosisPeerNoQuorum, checker.NotSafe, checker.ReasonNoQuorum, incident.ActionReadLog, "a2 has no quorum", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Views[0].Quorate, in.Views[0].RingSeq = false, in.Status.RingID.Seq })
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisLosingQuorum, checker.NotSafe, checker.ReasonNoQuorum, "", "about to lose quorum", func(s *scene) {
+		{checker.DiagnosisLosingQuorum, checker.NotSafe, checker.ReasonNoQuorum, incident.ActionWatch, "about to lose quorum", func(s *scene) {
 			quorum(s, func(q *corosync.QuorumStatus) { q.Expected, q.Quorum = 11, 6 })
 			s.stride(time.Second)
 		}},
@@ -191,7 +191,7 @@ func riskySituations() []situation {
 			})
 			s.stride(2 * time.Second)
 		}},
-		{checker.DiagnosisDevice, checker.AtRisk, checker.ReasonDevice, "", "QDevice", func(s *scene) {
+		{checker.DiagnosisDevice, checker.AtRisk, checker.ReasonDevice, incident.ActionWatch, "QDevice", func(s *scene) {
 			*s = *newScene(s.t, 3*time.Second, 2, "a1", "a2", "a3", "a4")
 			withDevice(s, func() bool { return false })
 			s.stride(2 * time.Second)
@@ -214,7 +214,7 @@ func riskySituations() []situation {
 			s.now += time.Hour
 			s.stride(12 * time.Second)
 		}},
-		{checker.DiagnosisForecast, checker.AtRisk, checker.ReasonTokenLoss, "", "a token loss is expected", func(s *scene) {
+		{checker.DiagnosisForecast, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionWatch, "a token loss is expected", func(s *scene) {
 			change(s, func(in *checker.Input) { in.Forecast = forecastScene(in.Now) })
 			s.stride(185 * time.Second)
 		}},

@@ -120,9 +120,9 @@ func TestHAFaults(t *testing.T) {
 			}
 
 			i := s.last.Incidents[0]
-			if i.Severity != test.severity || "ha/"+string(i.HAFault) != test.key || i.Muted != "" ||
+			if i.Severity != test.severity || "ha/"+string(i.Traits().HAFault) != test.key || i.Muted != "" ||
 				!strings.Contains(i.Title.String(), test.title) || !strings.Contains(i.Advice.String(), test.advice) {
-				t.Errorf("%v, %s: %s. %s", i.Severity, i.HAFault, i.Title, i.Advice)
+				t.Errorf("%v, %s: %s. %s", i.Severity, i.Traits().HAFault, i.Title, i.Advice)
 			}
 			if !slices.ContainsFunc(s.last.Findings, func(f checker.Finding) bool { return f.Incident == test.key }) {
 				t.Errorf("no finding:\n%s", s.log())

@@ -35,8 +35,14 @@ func TestMistakeAwaitsAbsentNode(t *testing.T) {
 
 	s.node("a3").left = true
 	s.stride(5 * time.Second)
+	if got := adviceOf(s, checker.CodeConfigWarning); got != "" || s.last.Standing.State != checker.NotSafe {
+		t.Errorf("while a3 is lost: %s", got)
+	}
+
+	s.node("a3").leaving, s.node("a3").noCorosync = true, true
+	s.stride(3 * time.Minute)
 	if got := adviceOf(s, checker.CodeConfigWarning); !strings.HasPrefix(got, "bring a3 back first") {
-		t.Errorf("without a3: %s", got)
+		t.Errorf("without a3: %s (%s)", got, s.last.Standing.Reason)
 	}
 }
 

@@ -56,12 +56,13 @@ func buildReport(
 		Incidents: worstFirst(open, conditions.Open),
 		Noted:     noted,
 		Past:      shared.past.merged,
-		Lasting:   incidents.Lasting,
+		Lasting:   incident.Lasting(incidents.Past),
 		Silence:   f.In.Silence,
 		Findings:  findings,
 	}
 	r.Severity = worstSeverity(&r)
 	r.Standing = buildStanding(f, &r)
+	shareStep(&r)
 
 	return r, shared
 }

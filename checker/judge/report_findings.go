@@ -46,7 +46,7 @@ func settleFindings(
 		}
 		found.Runbook = entry.Runbook()
 		found.Incident = cmp.Or(found.Incident, tell.IncidentOf(&found, entry))
-		found.Advice = tell.AdviceFor(&found, entry)
+		found.Advice = adviceFor(f, &found, entry)
 		if harmlessLoss(&found, open) {
 			found.Severity = checker.Info
 		}
@@ -98,6 +98,40 @@ func markExplained(findings []checker.Finding) {
 		root := slices.IndexFunc(findings, func(g checker.Finding) bool { return g.Incident == f.Incident && g.Path != incident.Path{} })
 		if root >= 0 && root != i {
 			f.ExplainedBy = findings[root].Key
+		}
+	}
+}
+
+// adviceFor returns the advice of a finding for calm times.
+func adviceFor(f *facts.Facts, found *checker.Finding, e *checker.Entry) string {
+	switch {
+	case e.Reloads && facts.ReloadHarms(f):
+		return describe.KeepRelief
+	case found.Code == checker.CodeMemberMissing && facts.RunsCutOff(f, f.NodeID(found.Subject)):
+		return "repair its network: it is cut off, and may still run guests"
+	}
+
+	return cmp.Or(found.Advice, e.Advice)
+}
+
+// shareStep gives the findings of a cluster that is not safe the step of their incident, or that of the cluster. The others get no
+// advice. That for calm times, such as to add a link or to remove a missing node, is then useless or harmful.
+func shareStep(r *checker.Report) {
+	if r.Standing == nil || r.Standing.State != checker.NotSafe {
+		return
+	}
+
+	for k := range r.Findings {
+		found := &r.Findings[k]
+		i := incident.Open(r.Incidents).WithKey(found.Incident)
+
+		switch {
+		case found.Incident == "":
+			found.Advice = ""
+		case i != nil && i.Key != r.Standing.Incident && incident.AsksForWork(i.Instruction):
+			found.Advice = i.Advice.String()
+		default:
+			found.Advice = r.Standing.Advice.String()
 		}
 	}
 }

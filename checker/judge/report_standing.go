@@ -22,7 +22,11 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	state, code := found.grade(diagnosis)
 	words := found.headline(diagnosis)
 	first := found.subject(diagnosis)
-	instruction := describe.Cautious(f, found.instruction(diagnosis, first))
+	instruction := found.instruction(diagnosis, first)
+	if instruction.Action == "" && (state == checker.NotSafe || state == checker.AtRisk) {
+		instruction = describe.WithoutIncident(f)
+	}
+	instruction.Avoid = describe.Caution(f, instruction)
 
 	next := &f.Standing
 	s := &checker.ClusterStatus{
@@ -152,10 +156,7 @@ func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incide
 		}
 		return incident.Instruction{Action: incident.ActionAwaitHA}
 	case checker.DiagnosisEnded:
-		if i != nil && !i.Traits().Condition { // The headline says that its fault has ended.
-			return incident.Instruction{Action: incident.ActionFindCause}
-		}
-		return asked
+		return incident.Instruction{Action: incident.ActionFindCause}
 	case checker.DiagnosisSafe, checker.DiagnosisEased:
 		return asked
 	}

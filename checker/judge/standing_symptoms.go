@@ -94,8 +94,8 @@ func (s *situation) noteCourse(i *checker.Incident) {
 		s.lasting = cmp.Or(s.lasting, i)
 	case s.goesOn(i):
 		s.eased = cmp.Or(s.eased, i)
-	case s.ended == nil || i.Warned.After(s.ended.Warned):
-		s.ended = i
+	case s.ended == nil || s.ended.Kind == policy.Unstable || i.Kind != policy.Unstable && i.Warned.After(s.ended.Warned):
+		s.ended = i // A cluster counts as unstable for long after its last fault.
 	}
 }
 

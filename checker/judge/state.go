@@ -54,7 +54,7 @@ func (s *State) toClockOf(now time.Time) func(time.Time) time.Time {
 }
 
 func (s *State) allIncidents() []incident.Incident {
-	return slices.Concat(s.Incidents.Open, s.Incidents.Lasting, s.Incidents.Past, s.Conditions.Open, s.Conditions.Past)
+	return slices.Concat(s.Incidents.Open, s.Incidents.Past, s.Conditions.Open, s.Conditions.Past)
 }
 
 // Moves returns how a Resume at now will move the times at which incidents opened, together with the moves of earlier runs.

@@ -36,6 +36,12 @@ type history struct {
 
 	toldLastLink, toldUnstable bool
 
+	// guessed says that Corosync had not decided about this side at the time of the last news.
+	guessed bool
+
+	// fencing says that a watchdog is about to run out. The news of that fence stands for any result.
+	fencing bool
+
 	// long has the threats that have lasted for policy.VitalAfter, until their return is news.
 	long []Threat
 
@@ -54,6 +60,7 @@ func (o *Outage) enter(in *Input, phase Phase, at time.Time, d Detail) {
 	if phase != PhaseUnstable {
 		o.told = in.Now
 	}
+	o.guessed = (phase == PhaseDanger || phase == PhaseLastLink) && !in.Danger.Decided
 	o.notePhase()
 }
 
@@ -70,7 +77,10 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 		o.Alarm, o.Foreseen, o.toldLastLink, o.toldUnstable = in.Now, false, false, false
 		at = o.timeOfFirst(in)
 	}
-	o.told = cmp.Or(o.told, o.At)
+	if o.told.IsZero() {
+		o.told, o.guessed = o.At, o.Phase == PhaseDanger
+		o.toldLastLink = !first && in.Cause.LastLink
+	}
 	o.notePhase()
 	if o.decided = cmp.Or(o.decided, in.Now); !d.Decided {
 		o.decided = time.Time{}
@@ -81,8 +91,11 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	restless := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine || len(o.recent) >= policy.MaxMessages
 
 	switch forced := d.Find(Forced, 0); {
-	case forced != nil && (first || forced.Since.After(o.told) && !in.Starting):
-		o.enter(in, PhaseSplit, at, Detail{Lasting: true, Result: true})
+	case forced != nil: // Nothing else matters. Its result may follow a moment later.
+		hasResult := in.Toll.Result.Fate == ResultForced || in.Now.Sub(forced.Since) >= policy.ResultFirst
+		if first || forced.Since.After(o.told) && hasResult && !in.Starting {
+			o.enter(in, PhaseSplit, at, Detail{Lasting: true, Result: true})
+		}
 	case d.Has(BadLastLink) && !o.toldLastLink:
 		o.enter(in, PhaseLastLink, at, Detail{})
 	case unstable && !o.toldUnstable && !o.toldLastLink && (first || o.Phase < PhaseUnstable):
@@ -94,7 +107,7 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	case in.Starting && o.Alarm.After(o.At) && o.Phase == PhaseDanger && o.hasResult(in): // It has not seen the cut begin.
 		o.enter(in, PhaseSplit, o.At, Detail{Result: true})
 	case d.Repaired, in.Starting:
-	case o.hasResult(in) && (!restless || o.Phase == PhaseDanger && !onLastLink):
+	case o.hasResult(in) && !o.fencing && (!restless || o.guessed && !onLastLink):
 		surprise := in.Toll.Result.Fate == ResultStopped && !o.Foreseen
 		o.enter(in, PhaseSplit, in.Now, Detail{Result: true, Expected: !surprise})
 	default:
@@ -127,11 +140,11 @@ func (o *Outage) timeOfFirst(in *Input) time.Time {
 // warning, unless this side has lost its quorum by it.
 func (o *Outage) hasResult(in *Input) bool {
 	if r := &in.Toll.Result; r.At.After(o.told) {
-		return in.Danger.Decided || r.Fate == ResultStopped
+		return in.Danger.Decided || r.Fate == ResultStopped && in.Danger.Has(NoQuorum)
 	}
 
-	// A side whose quorum stays as it was has no new result. But the warning has only guessed that.
-	return o.Phase == PhaseDanger && o.decided.After(o.At) && in.Now.Sub(o.decided) >= policy.ResultFirst
+	// A side whose quorum stays as it was has no new result. But the last news has only guessed that.
+	return o.guessed && o.decided.After(o.told) && in.Now.Sub(o.decided) >= policy.ResultFirst
 }
 
 // followUntold makes news of a threat that has begun since the last news, once it has lasted for its wait.
@@ -165,12 +178,16 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 		return lasts || apart || !restless
 	case onLastLink: // Its page has announced the fences, and its step stays the same.
 		return false
+	case t.Kind == Countdown && in.Now.Sub(o.divided) < policy.RenewsWithin && o.divided.Before(in.Now): // The ring is whole again.
+		return false
 	case t.Kind == Countdown: // Each cut lets a watchdog count down for a moment.
 		return lasts || t.Near && apart
+	case o.toldUnstable && in.Cause.Stalls: // Any node may lose its quorum for some seconds, and that message has told it.
+		return t.Kind != CutOff && in.Now.Sub(t.Since) >= policy.OutlastsStalls
 	case t.Kind == CutOff: // A warning that has had no result yet stands for it.
 		return !restless && (o.Phase != PhaseDanger || apart)
 	case t.Kind == Lost:
-		return lasts && !slices.ContainsFunc(o.Fences, func(r Reset) bool { return r.Node == t.Node && r.At.After(t.Since.Add(-policy.Calm)) })
+		return lasts && !o.fencing && !slices.ContainsFunc(o.Fences, func(r Reset) bool { return r.Node == t.Node && r.At.After(t.Since.Add(-policy.Calm)) })
 	}
 
 	return t.Kind == NoQuorum && lasts
@@ -178,22 +195,22 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 
 // followFences collects the fences. They are news, and so is the restart of their guests.
 func (o *Outage) followFences(in *Input) {
-	waited, imminent := awaits(o.Fences), false
+	waited := awaits(o.Fences)
 
-	o.Fences = slices.Clone(o.Fences)
+	o.Fences, o.fencing = slices.Clone(o.Fences), false
 	for _, r := range in.Toll.Resets {
 		o.Fences = slices.DeleteFunc(o.Fences, r.SameAs)
 		if r.Fenced() && !r.At.Before(o.Since.Add(-policy.Calm)) {
 			o.Fences = append(o.Fences, r)
 		}
-		imminent = imminent || r.Running() && r.At.Sub(in.Now).Abs() < policy.FencesTogether
+		o.fencing = o.fencing || r.Running() && r.At.Sub(in.Now).Abs() < policy.FencesTogether
 	}
 	slices.SortStableFunc(o.Fences, func(a, b Reset) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Node, b.Node)) })
 
 	switch n := len(o.Fences); {
 	case n == 0:
 		o.Fenced = time.Time{}
-	case imminent:
+	case o.fencing:
 	case o.Fences[n-1].At.Sub(o.Fenced) > policy.Apart: // The node itself may correct the time a little.
 		if o.Fenced = o.Fences[n-1].At; o.Phase.Bad() {
 			o.enter(in, PhaseFenced, o.Fenced, Detail{})

@@ -52,7 +52,7 @@ type Outage struct {
 	Threatened time.Time `json:"-"`
 
 	raised  time.Time // when the newest alarm began
-	divided bool      // members or quorum are lost now
+	divided time.Time // when members or quorum were last lost
 	calm    bool      // neither threats nor guests keep it open
 
 	history
@@ -83,6 +83,9 @@ type Cause struct {
 
 	// Stalls says that hosts have lately stood still, and BadLine that loss or delay keeps the ring from settling.
 	Stalls, BadLine bool
+
+	// LastLink says that the outage has had an incident about a last link that is too bad for HA.
+	LastLink bool
 
 	// Urgent says that this loss or delay is on the last link, and still costs tokens all the time.
 	Urgent bool
@@ -138,7 +141,9 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	if threatened || continues && !d.Settled && o.Phase.Bad() {
 		o.Last = in.Now
 	}
-	o.divided = d.Has(Lost) || d.Has(NoQuorum)
+	if d.Has(Lost) || d.Has(NoQuorum) {
+		o.divided = in.Now
+	}
 	alarms = alarms.Step(in.Now, o.raised)
 
 	o.followFences(&in)

@@ -51,7 +51,7 @@ func (a Alarm) After(o *Outage) Alarm {
 		a = Alarm{Starts: append(earlier, o.raised), Divided: a.Divided && a.Lasts()}
 	}
 
-	a.Last, a.Divided = o.Last, a.Divided || o.divided
+	a.Last, a.Divided = o.Last, a.Divided || o.divided.Equal(o.Last)
 	if o.Phase == PhaseRecovered && a.Clear.IsZero() {
 		a.Clear = o.At
 	}

@@ -83,6 +83,9 @@ type Assessment struct {
 	// The cut is then only the longest of them, and its end is not theirs.
 	CostlyGaps bool `json:"-"`
 
+	// Repaired is that of the Input. No level is active then.
+	Repaired bool `json:"-"`
+
 	// Urged is when the place last had a reason to be urgent, and Endangered when that reason was an alarm.
 	Urged      time.Time `json:"-"`
 	Endangered time.Time `json:"-"`
@@ -97,6 +100,10 @@ func (v *Assessment) Expected(now time.Time) bool {
 // LossIsOver reports whether a loss that has not recurred has stayed away for half of Calm. Its place may keep its level for
 // other reasons, such as the alarms of a cut, or guests that wait for HA.
 func (v *Assessment) LossIsOver(now time.Time) bool {
+	if v.Repaired {
+		return true
+	}
+
 	return v.Kind == Loss && v.Seen.Count > 0 && v.Seen.Count < Recurs && now.Sub(v.Seen.Last) >= Calm/2 && !v.CostlyGaps
 }
 

@@ -165,6 +165,13 @@ const (
 	// StallClearAfter is how long it must be sound after a stall. Chosen: an overloaded host stalls again within that time.
 	StallClearAfter = 30 * time.Second
 
+	// OutlastsStalls is how long a lost member or quorum must last to be news after stalls have made the cluster unstable.
+	// Chosen: a countdown has its own news before that.
+	OutlastsStalls = 45 * time.Second
+
+	// RenewsWithin is how long a countdown is no news after the ring has become whole. Derived: one round of the LRM.
+	RenewsWithin = 10 * time.Second
+
 	// NearFence is the time left from which a countdown is news at once. Chosen: a short cut ends before that.
 	NearFence = 30 * time.Second
 
@@ -224,7 +231,7 @@ const (
 	// OverWithin is how long after an end its message is sent at the latest. Derived: EndAfter and the turns of eight agents.
 	OverWithin = 30 * time.Second
 
-	// MissedFor is how long after its end a critical incident is still sent to a receiver that has missed it. Chosen.
+	// MissedFor is how long after it was last critical an incident is still sent to a receiver that has missed it. Chosen.
 	MissedFor = 24 * time.Hour
 
 	// LingerFor is how long the alert about such an incident stays open. Chosen: it has reached a person by then.

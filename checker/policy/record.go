@@ -48,16 +48,23 @@ type Input struct {
 
 	// LastSpare says that at most one other link works there, and that its failure would fence a node.
 	LastSpare bool
+
+	// Repaired says that its loss or its queue is known to have ended. What detectors and forecasts still see of that is old.
+	Repaired bool
 }
 
 // Step adds the episodes of an instant, and returns the assessment.
 func (r Record) Step(in Input) (Record, Assessment) {
 	r.Episodes = slices.DeleteFunc(slices.Clone(r.Episodes), func(e Episode) bool { return in.Now.Sub(e.To) > 2*LongestCalm })
+	if in.Repaired {
+		in.Forecast, in.Outlook, in.Loss = Risk{}, Risk{}, Count{}
+		in.Episodes = slices.DeleteFunc(slices.Clone(in.Episodes), func(e Episode) bool { return (e.Kind == Loss || e.Kind == Wait) && e.Cost != Token })
+	}
 	for _, e := range in.Episodes {
 		r.Episodes = r.Episodes.add(e)
 	}
 
-	v := Assessment{Kind: in.Kind, Risk: r.risk(&in), Tuned: r.Tuned}
+	v := Assessment{Repaired: in.Repaired, Kind: in.Kind, Risk: r.risk(&in), Tuned: r.Tuned}
 	v.TooLossy = r.weighLoss(&in, v.Risk)
 	v.Foreseen = r.weighForecast(&in)
 	r.weighUrgency(&in, v.Risk)
@@ -148,7 +155,7 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 		}
 
 		v.Level, v.Recurrence = level, recurrence
-		if present || recurrence.Recurs(now) {
+		if !v.Repaired && (present || recurrence.Recurs(now)) {
 			v.ActiveLevel = level
 			v.Due = v.Due || now.Sub(recurrence.Returned) >= level.wait() || level > Unusual && r.lacksLastSpare(now, v.Kind, recurrence)
 		}

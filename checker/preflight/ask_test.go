@@ -170,7 +170,7 @@ func TestAsk(t *testing.T) {
 			r.Standing.Cabling.DeviceKnown = true
 			test.change(r)
 
-			s, err := FromReport(confOf(t, r, true), r, now)
+			s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -187,7 +187,7 @@ func TestAsk(t *testing.T) {
 func TestLongestAnswer(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Degraded, 32, 3)
 
-	s, err := FromReport(confOf(t, r, true), r, now)
+	s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func BenchmarkAsk(b *testing.B) {
 func TestEveryOfferHasAnAnswer(t *testing.T) {
 	r := checkertest.Cluster{Nodes: 4, Sites: 2, Links: 2, Device: true}.Report(now, checkertest.Healthy)
 
-	s, err := FromReport(confOf(t, r, true), r, now)
+	s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -259,7 +259,7 @@ func TestEveryOfferHasAnAnswer(t *testing.T) {
 func TestCostIsThatOfTheReport(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Healthy, 3, 2)
 
-	s, err := FromReport(confOf(t, r, false), r, now)
+	s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -274,7 +274,7 @@ func TestPmxcfsHasNotConnected(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Healthy, 3, 2)
 	r.HA = &checker.HA{Known: true, Mux: checker.Yes}
 
-	s, err := FromReport(confOf(t, r, false), r, now)
+	s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -99,7 +99,7 @@ func TestGuestWords(t *testing.T) {
 				change(r.HA.Placement)
 			}
 
-			s, err := FromReport(confOf(t, r, true), r, now)
+			s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -136,7 +136,7 @@ func TestOneVerdict(t *testing.T) {
 		r := movable(checkertest.Report(now, checkertest.Healthy, 4, 2))
 		r.HA.Placement.Policy = test.policy
 
-		s, err := FromReport(confOf(t, r, true), r, now)
+		s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -198,7 +198,7 @@ func TestCapturedRules(t *testing.T) {
 func TestNoout(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Healthy, 3, 2)
 
-	s, err := FromReport(confOf(t, r, false), r, now)
+	s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +217,7 @@ func TestStepsWithCeph(t *testing.T) {
 		Guests: []placement.Group{{Situation: placement.Situation{Node: "a1", Target: "a2", State: placement.Started}, IDs: []string{"vm:100"}}},
 	}
 
-	s, err := FromReport(confOf(t, r, true), r, now)
+	s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func TestIdle(t *testing.T) {
 		}
 		test.change(r)
 
-		s, err := FromReport(confOf(t, r, false), r, now)
+		s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 		if err != nil {
 			t.Fatal(err)
 		}

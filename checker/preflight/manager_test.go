@@ -150,7 +150,7 @@ func (c *recorded) stateOf(t testing.TB, pve *proxmox.Snapshot) *State {
 		r.HA = nil
 	}
 
-	s, err := FromReport(confOf(t, r, false), r, now)
+	s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -310,7 +310,7 @@ func TestWithoutReportInput(t *testing.T) {
 	questions := []Question{stop("a1"), stop("b1", "b2"), {Site: "a"}, {Link: "0"}, {Link: "1", At: "b2"}, {Device: true}}
 
 	ask := func(t *testing.T, r *checker.Report) (answers []*Answer) {
-		s, err := FromReport(confOf(t, r, r.Device != nil), r, now)
+		s, err := FromReport(confOf(t, r, r.Device != nil), checkertest.WithOwnMachine(r), now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -387,7 +387,7 @@ func TestIgnoreGuestsWithoutFiles(t *testing.T) {
 		r := checkertest.Cluster{Nodes: 5, Sites: 2, Links: 2}.Report(now, checkertest.Healthy)
 		c.lose(r)
 
-		s, err := FromReport(confOf(t, r, false), r, now)
+		s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,18 +12,13 @@ import (
 // Each agent tells the others about its ports. A node that does not is taken to share what any other node shares,
 // because nodes are mostly cabled alike, and the opposite guess could cost the quorum.
 
-// machines returns the nodes whose ports are known. An older agent knows only its own.
+// machines returns the nodes whose ports are known.
 func (s *State) machines() []checker.Machine {
 	if s.report == nil {
 		return nil
 	}
 
-	standing := s.report.Standing
-	if len(standing.Machines) == 0 && standing.Cabling != nil {
-		return []checker.Machine{{Node: s.report.Node, Ports: standing.Ports, Cabling: *standing.Cabling}}
-	}
-
-	return standing.Machines
+	return s.report.Standing.Machines
 }
 
 // witnesses returns the machines whose cabling counts for an action on a link, and the nodes of the action whose ports

@@ -34,7 +34,7 @@ func TestLinkUsers(t *testing.T) {
 		}
 		r.Standing.Machines[1].Cabling.Users = test.users
 
-		s, err := FromReport(confOf(t, r, false), r, now)
+		s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 		if err != nil {
 			t.Fatal(err)
 		}

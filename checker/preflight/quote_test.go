@@ -10,7 +10,7 @@ import (
 func TestNextQuotesTheName(t *testing.T) {
 	r := checkertest.Cluster{Nodes: 5, Sites: 2, Links: 2, Prefix: "x&touch "}.Report(now, checkertest.Healthy)
 
-	s, err := FromReport(confOf(t, r, false), r, now)
+	s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func TestStepsFitHA(t *testing.T) {
 		r.HA.Placement.Guests = []placement.Group{{Situation: placement.Situation{Node: "a1", State: placement.Started}, IDs: []string{"vm:100"}}}
 		test.change(r.HA.Placement)
 
-		s, err := FromReport(confOf(t, r, false), r, now)
+		s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)
 		if err != nil {
 			t.Fatal(err)
 		}

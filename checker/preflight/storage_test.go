@@ -41,7 +41,7 @@ func TestStorages(t *testing.T) {
 			r.Standing.Cabling.DeviceKnown = true
 			r.HA.Placement.Storages = []placement.SharedStorage{{Name: "shared", Kind: "nfs", Whereabouts: test.where}}
 
-			s, err := FromReport(confOf(t, r, true), r, now)
+			s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -310,6 +310,8 @@ func (f *checkFlags) key(h *measure.Host) (key stamp.Master, err error) {
 		return key, usage("use the --code printed by 'quorumwatch reflect', or a --key-file that both ends have", "--peer needs a key")
 	case h.Config.Probe.Auth == config.AuthNone:
 		return key, nil
+	case h.Conf == nil:
+		return key, usage("use --key-file", "this host has no corosync.conf that names a key")
 	}
 	if key, err = host.CorosyncKey(h.Config.Corosync.AuthKey)(h.Conf); err != nil {
 		return key, &hinted{err, "probes are authenticated with Corosync's key: run as root, or use --key-file"}

@@ -119,6 +119,7 @@ func preflightAgents() http.Handler {
 		report := checkertest.Report(time.Now(), state, 3, 2)
 		report.Cluster.Name = "three"
 		report.Standing.Cabling = &checker.Cabling{}
+		report = checkertest.WithOwnMachine(report)
 		report.HA.GuestGroups = []proxmox.GuestGroup{
 			{Node: "a1", Managed: true, Count: 4, First: []string{"vm:100", "vm:101", "vm:102", "vm:103"}},
 			{Node: "a1", Tie: "device", Count: 1, First: []string{"vm:104"}},

@@ -70,7 +70,10 @@ func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) chec
 // newsOf returns the newest fence of an outage, which no other news may hide, and its newest news.
 func newsOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all []checker.News) {
 	o := r.Outage
-	if !o.Fenced.IsZero() && !othersTellFence(r, d) {
+	if othersTellFence(r, d) {
+		return nil
+	}
+	if !o.Fenced.IsZero() {
 		all = append(all, checker.News{Phase: outage.PhaseFenced, At: o.Fenced})
 	}
 
@@ -98,7 +101,10 @@ func newsOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all [
 func othersTellFence(r *checker.Report, d *outage.Danger) bool {
 	own := slices.ContainsFunc(r.Outage.Fences, func(x outage.Reset) bool { return x.Node == r.Node.ID })
 
-	return own && d.Loses && r.Outcome != nil && len(r.Outcome.Keeps)+len(r.Outcome.Undecided) > 0 && !slices.Contains(r.Outage.Keys, haLink)
+	othersRun := r.Outcome != nil && len(r.Outcome.Keeps)+len(r.Outcome.Undecided) > 0
+	behindCut := d.Loses && othersRun || d.Repaired // Then the bulletins have yet to say what the others have told.
+
+	return own && behindCut && !slices.Contains(r.Outage.Keys, haLink)
 }
 
 var haLink = incident.KindHALink.Traits().Key

@@ -66,27 +66,3 @@ func DiskConditions(f *facts.Facts) []Condition {
 
 	return []Condition{c}
 }
-
-// diskFirst repairs a node's disk before one of its services is started or restarted. That would block on a frozen disk,
-// and fail again on a full one.
-func diskFirst(f *facts.Facts, in incident.Instruction) incident.Instruction {
-	if len(in.Command) == 0 || in.Command[0] != "systemctl" {
-		return in
-	}
-
-	for _, n := range in.Target.Nodes {
-		switch f.DiskOf(n.ID) {
-		case checker.DiskFrozen:
-			in.Action, in.Command, in.Then = incident.ActionThawDisk, checker.ThawDisk, nil
-		case checker.DiskFull:
-			in.Action = incident.ActionFreeSpace
-		default:
-			continue
-		}
-		in.Target = checker.NodesTarget(n)
-
-		break
-	}
-
-	return in
-}

@@ -33,21 +33,6 @@ func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 	return format.Textf("if %s, %s", linksWithVerb(spares, "fails", "fail"), fenced)
 }
 
-// protectingHA returns the instruction of an incident with what keeps such paths from fencing nodes.
-func protectingHA(f *facts.Facts, i *checker.Incident, in incident.Instruction) incident.Instruction {
-	switch {
-	case len(i.Among(f.Writes.TooBad)) == 0:
-	case len(f.Writes.Last) > 0:
-		return lastLinkInstruction(in.Target, i.Queue)
-	case f.Writes.Cure != nil && mayChangeTimers(f) && !in.Measuring:
-		in.Cure, in.Avoid = withHACure(in.Cure, f.Writes.Cure), incident.AvoidOtherLinks
-	default:
-		in.Disarm, in.HAVersion, in.Avoid = true, f.In.Proxmox.HAVersion, incident.AvoidOtherLinks
-	}
-
-	return in
-}
-
 // mayChangeTimers reports whether corosync.conf may be changed now.
 func mayChangeTimers(f *facts.Facts) bool {
 	return !facts.ReloadHarms(f) && len(facts.NonMembers(f)) == 0
@@ -68,12 +53,13 @@ func withHACure(cure *incident.Mitigation, edits []string) *incident.Mitigation 
 	return &both
 }
 
-// lastLinkInstruction returns the instruction for a last link that is too bad. What fills a queue there must stop first.
-func lastLinkInstruction(paths incident.Target, q incident.Queue) incident.Instruction {
+// relieve returns the step for a last link that is too bad, beside some that are down. What fills a queue there must stop first.
+func relieve(f *facts.Facts, paths incident.Target, q incident.Queue, down []int, open []checker.Incident) incident.Instruction {
 	in := incident.Instruction{Action: incident.ActionRelieveRing, Target: paths}
 	if q.Full() && !q.OnlyJitters() {
 		in.Queue = q
 	}
+	in.Down, in.DownSince = deadLinksOr(f, paths, down, open)
 
 	return in
 }
@@ -110,7 +96,7 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 
 	var down []int
 	for _, l := range f.In.Cluster.Links {
-		if other := incident.PathOf(path.A, path.B, l.Number); f.IsDown(other) && !slices.Contains(f.Writes.TooBad, other) {
+		if other := incident.PathOf(path.A, path.B, l.Number); f.IsDown(other) && !facts.LinkReturns(f, l.Number) && !slices.Contains(f.Writes.TooBad, other) {
 			down = append(down, l.Number)
 		}
 	}
@@ -124,9 +110,7 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
 	c.Account.add(incident.EffectSecondFault, deadLinksText(f, where, open))
 
-	c.instruction = lastLinkInstruction(where, queue)
-	c.instruction.Down = down
-	c.instruction = withDeadLinks(f, c.instruction, open)
+	c.instruction = relieve(f, where, queue, down, open)
 
 	return c
 }

@@ -9,8 +9,8 @@ import (
 
 // This file reminds people to undo the emergency step.
 
-// keepRelief replaces all advice to reload Corosync while the step is needed.
-const keepRelief = "do not reload Corosync or change corosync.conf until the last link is repaired: a reload discards the emergency timers"
+// KeepRelief replaces all advice to reload Corosync while the step is needed.
+const KeepRelief = "do not reload Corosync or change corosync.conf until the last link is repaired: a reload discards the emergency timers"
 
 // reliefConditions reports timers of the step that seem forgotten.
 func reliefConditions(f *facts.Facts) []Condition {
@@ -33,7 +33,7 @@ func reliefFindings(f *facts.Facts) []checker.Finding {
 		return nil
 	}
 
-	found := checker.Finding{Code: checker.CodeRelief, Severity: checker.Info, Subject: "corosync", Title: reliefText(f), Advice: keepRelief}
+	found := checker.Finding{Code: checker.CodeRelief, Severity: checker.Info, Subject: "corosync", Title: reliefText(f), Advice: KeepRelief}
 	if !facts.NeedsRelief(f) {
 		found.Severity, found.Advice = checker.Warning, checker.InstructionWords(endRelief(f)).String()
 	}

@@ -44,6 +44,9 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 		paths := alarming[0].Fault.Where
 		c.Account.Fault.Text = format.Textf(unstable+"it %s, each time because of %s", count, checker.PathsText(paths))
 		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}
+		if first, found := deadLinkFirst(f, c.instruction.Action, paths, incidents.Open); found {
+			c.instruction = first
+		}
 	default:
 		c.Account.Fault.Text = format.Textf(unstable+"it %s", count)
 		c.instruction = readLogs(f)

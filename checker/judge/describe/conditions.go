@@ -60,11 +60,11 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 			c := &present[n]
 			c.Account.Fault.Past = past
 			describe(i, c.Account)
-			instruct(i, Cautious(f, c.instruction))
+			instruct(f, i, onServices(f, c.instruction))
 			continue
 		}
 
-		instruct(i, incident.Instruction{Action: incident.ActionNone})
+		instruct(f, i, incident.Instruction{Action: incident.ActionNone})
 		if !past.IsZero() {
 			describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})
 		}
@@ -127,7 +127,7 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	case incident.KindHALRM:
 		return format.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
 	case incident.KindHAFence, incident.KindHARecovery, incident.KindHAError:
-		return format.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.HAFault), lasted)
+		return format.Textf("guests of %s were in the HA state %s for %s", nodes, string(i.Traits().HAFault), lasted)
 	}
 
 	return devicePastFault(f, i)

@@ -52,23 +52,14 @@ func deadLinksText(f *facts.Facts, paths incident.Target, open []checker.Inciden
 	return format.TextOf(checker.DownSince(links, since))
 }
 
-// withDeadLinks adds them to an instruction on paths.
-func withDeadLinks(f *facts.Facts, in incident.Instruction, open []checker.Incident) incident.Instruction {
-	if !slices.Contains(namesDeadLinks, in.Action) {
-		return in
+// deadLinksOr returns those links, or else some that are known to be down. A link without an incident has no time yet.
+func deadLinksOr(f *facts.Facts, paths incident.Target, down []int, open []checker.Incident) ([]int, time.Time) {
+	if links, since := deadLinksAt(f, paths, open); len(links) > 0 && len(links) >= len(down) {
+		return links, since
 	}
 
-	// A link without an incident has no time yet.
-	if links, since := deadLinksAt(f, in.Target, open); len(links) > 0 && len(links) >= len(in.Down) {
-		in.Down, in.DownSince = links, since
-	}
-
-	return in
+	return down, time.Time{}
 }
-
-var namesDeadLinks = slices.Concat(touchesLink, []incident.Action{
-	incident.ActionRepairOtherLinks, incident.ActionLimitTraffic, incident.ActionRelieveRing,
-})
 
 // onLastLink reports whether nodes depend on the failing link of an incident, because they have no other that works.
 func onLastLink(f *facts.Facts, i *checker.Incident, open []checker.Incident) bool {
@@ -93,7 +84,8 @@ func otherLinksDown(f *facts.Facts, path incident.Path, open []checker.Incident)
 		down := func(o checker.Incident) bool {
 			return takesLinkDown(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
 		}
-		if l.Number != path.Link && !slices.ContainsFunc(open, down) {
+		carries := f.Damage[incident.PathOf(path.A, path.B, l.Number)] != facts.CarriesNothing // Its incident outlasts its repair.
+		if l.Number != path.Link && (carries || !slices.ContainsFunc(open, down)) {
 			return false
 		}
 	}

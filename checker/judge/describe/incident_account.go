@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -56,6 +57,7 @@ func describe(i *checker.Incident, a account) {
 }
 
 // instruct gives an incident an instruction and its words.
-func instruct(i *checker.Incident, in incident.Instruction) {
+func instruct(f *facts.Facts, i *checker.Incident, in incident.Instruction) {
+	in.Avoid = Caution(f, in)
 	i.Instruction, i.Advice = in, checker.InstructionText(in)
 }

@@ -13,7 +13,7 @@ import (
 
 // mute notes what acknowledgements, silences and planned work mean for an open incident.
 func mute(f *facts.Facts, i *checker.Incident) {
-	i.Parts = faultyParts(f, i.Kind, i.HAFault)
+	i.Parts = faultyParts(f, i.Kind, i.Traits().HAFault)
 	i.Unacknowledged = f.In.Acknowledged.Outgrown(i.Key)
 	i.Muted, i.MutedBy = whyMuted(f, i)
 }

@@ -43,34 +43,30 @@ func OwnCountdown(f *facts.Facts, i *checker.Incident, open incident.Open) *chec
 }
 
 // ResetInstruction returns what prevents the reset of a node whose countdown runs.
-func ResetInstruction(f *facts.Facts, n *checker.HANode, open []checker.Incident) incident.Instruction {
-	if LastLinkExplains(f, n) {
-		return LastLinkCondition(f, open).instruction
-	}
-
+func ResetInstruction(f *facts.Facts, n *checker.HANode, open incident.Open) incident.Instruction {
 	node := checker.NodeRef{ID: f.NodeID(n.Name), Name: n.Name}
-
-	ofLine := func(i checker.Incident) bool { return i.Key == f.Unrest.Line && incident.AsksForWork(i.Instruction) }
-	if k := slices.IndexFunc(open, ofLine); k >= 0 && n.Cause == proxmox.FenceRing && n.Repairable() {
-		return open[k].Instruction
-	}
-
+	line, peer := open.WithKey(f.Unrest.Line), f.Peer(node.ID)
 	in := rules.WithQdevice(f, n.Remedy(node))
-	hasQuorum := in.Action == incident.ActionRestoreQuorum && justRejoined(f, node.ID)
-	hasRing := in.Action == incident.ActionRestoreRing && ringRestored(f, open)
-	if hasQuorum || hasRing {
+
+	switch quorum := in.Action == incident.ActionRestoreQuorum; {
+	case LastLinkExplains(f, n):
+		return LastLinkCondition(f, open).instruction
+	case line != nil && incident.AsksForWork(line.Instruction) && n.Cause == proxmox.FenceRing && n.Repairable():
+		return line.Instruction
+	case quorum && justRejoined(f, node.ID), in.Action == incident.ActionRestoreRing && ringRestored(f, open):
 		repaired := *n
 		repaired.Cause = proxmox.FenceRepaired
-		return repaired.Remedy(node)
-	}
-	if in.Action == incident.ActionStartCorosync || in.Action == incident.ActionRestartCorosync {
+		in = repaired.Remedy(node)
+	case quorum && peer != nil && peer.View != nil && !peer.View.Corosync: // Of a silent node, HA shows only that it has no quorum.
+		saves, deadline := in.Saves, in.Deadline
+		in = bringBack(f, in.Target.Nodes, true)
+		in.Saves, in.Deadline = saves, deadline
+	case in.Action == incident.ActionStartCorosync, in.Action == incident.ActionRestartCorosync:
 		in.Reconnect = cutOffToo(f, in.Target.Nodes)
 	}
 
-	// Of a silent node, HA shows only that it has no quorum. Its last bulletin may say why.
-	if p := f.Peer(node.ID); in.Action == incident.ActionRestoreQuorum && p != nil && p.View != nil && !p.View.Corosync {
-		in.Action, in.Reconnect, in.Avoid = incident.ActionBringBack, true, ""
-	}
+	in = onServices(f, in)
+	in.Deadline = triedDeadline(f, in)
 
 	return in
 }

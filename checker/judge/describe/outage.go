@@ -57,7 +57,7 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 		Now:      f.Now,
 		Danger:   f.Danger.Danger,
 		Toll:     &entry.Toll,
-		Cause:    explanation(f, open, entry, cause),
+		Cause:    explanation(f, &o, open, entry, cause),
 		Starting: f.Ago(f.Started) < policy.StartsWithin,
 		Unjudged: facts.LastLinkUnjudged(f, o.Alarm),
 	}, alarms)
@@ -90,8 +90,9 @@ func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident)
 }
 
 // explanation returns what the incidents say about the danger. cause may be nil.
-func explanation(f *facts.Facts, open incident.Open, entry, cause *checker.Incident) outage.Cause {
+func explanation(f *facts.Facts, o *outage.Outage, open incident.Open, entry, cause *checker.Incident) outage.Cause {
 	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: staysUrgent(f, entry)}
+	c.LastLink = slices.Contains(o.Keys, incident.KindHALink.Traits().Key)
 	if cause != nil {
 		c.Since = cause.Began()
 	}
@@ -177,7 +178,7 @@ func FinishOutage(o outage.Outage, r *checker.Report) outage.Outage {
 	}
 
 	o.About = o.Key
-	if i := shows(&o, r); i != nil && slices.Contains(o.Keys, i.Key) {
+	if i := shows(&o, r); i != nil && slices.Contains(o.Keys, i.Key) && !endedCondition(i) {
 		o.About = i.Key
 	}
 
@@ -203,4 +204,9 @@ func shows(o *outage.Outage, r *checker.Report) *checker.Incident {
 	}
 
 	return nil
+}
+
+// endedCondition reports whether an incident is a condition that no longer holds. It keeps its last words for a while.
+func endedCondition(i *checker.Incident) bool {
+	return i.Traits().Condition && !incident.Pressing(i.Instruction)
 }

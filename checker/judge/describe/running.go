@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -72,29 +71,4 @@ func WhichRuns(f *facts.Facts, lost checker.NodeGroup) string {
 	}
 
 	return ", which still " + lost.Verb("runs", "run")
-}
-
-// withoutPowerCheck says in an instruction which of its silent nodes run, and takes out the steps that would start them.
-func withoutPowerCheck(f *facts.Facts, in incident.Instruction) incident.Instruction {
-	running, _ := byRunning(f, slices.Concat(in.Target.Nodes, in.Target.Across))
-	if len(running) == 0 {
-		return in
-	}
-
-	switch in.Action {
-	case incident.ActionStartOrRepair: // One node that runs shows that the paths need repair.
-		in.Action, in.MayBeOff = incident.ActionRepair, in.Target.Nodes
-	case incident.ActionRepair, incident.ActionRepairOrDevice:
-	case incident.ActionBringBack:
-		if !AllRun(f, in.Target.Nodes) {
-			return in
-		}
-	default:
-		return in
-	}
-
-	in.Running = running
-	_, in.MayBeOff = byRunning(f, in.MayBeOff)
-
-	return in
 }

@@ -31,7 +31,7 @@ func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
 		i := &next.Open[k]
 		if !i.Removed.IsZero() {
 			describe(i, tell.withResets(i, removedAccount(f, i)))
-			instruct(i, incident.Instruction{Action: incident.ActionNone})
+			instruct(f, i, incident.Instruction{Action: incident.ActionNone})
 			continue
 		}
 
@@ -43,7 +43,7 @@ func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
 		}
 		followFigure(f, i, where)
 		describe(i, tell.withResets(i, tell.account(i, where)))
-		instruct(i, withDeadLinks(f, Cautious(f, tell.instruction(i, where)), next.Open))
+		instruct(f, i, tell.step(i, where))
 		mute(f, i)
 		releasePart(f, o, i, next.Open)
 		noteSplit(f, i, next.Open)
@@ -53,7 +53,7 @@ func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
 			i.Result.Cost, i.Alarm.Summary = costOf(f, i), allClear(f, o, i)
 		}
 	}
-	describeLasting(prev.Lasting, next.Lasting)
+	describeLasting(f, prev.Past, next.Past)
 }
 
 // noteSplit notes when the cut began with which an incident first divided the cluster, there and in the entry of its outage.
@@ -188,8 +188,11 @@ func (tell Describer) IncidentOf(found *checker.Finding, e *checker.Entry) strin
 			ring, worst, newest = i.Key, i.Severity, i.Since
 		}
 	}
-	if e.Ring {
+	if e.Ring || len(tell.Danger.Threats) > 0 && slices.Contains(ofMissingNodes, found.Code) {
 		return ring
 	}
 	return ""
 }
+
+// During an alarm, these findings are about its nodes, whichever incident has their paths.
+var ofMissingNodes = []string{checker.CodeFence, checker.CodePeerCut, checker.CodeMemberMissing}

@@ -21,7 +21,7 @@ func FaultLasts(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || v.ActiveLevel > policy.Unusual && !v.Expected(f.Now) && !v.LossIsOver(f.Now))
 
-	return f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
+	return !v.Repaired && (f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i))
 }
 
 // ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is over in a moment and has

@@ -286,6 +286,7 @@ func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
 		r.State = outage.ResetHappened
 	case due && silent:
 		r.State = outage.ResetPresumed
+	case due && f.Ago(f.Started) < startingUp: // What the files say after a boot would move the time.
 	case n != nil && n.out.Counting == checker.Yes:
 		countOn(f, r, n)
 	case f.Ago(f.Started) < startingUp:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -94,13 +95,14 @@ func followGuests(f *Facts, r *ResetState) {
 		return
 	}
 
+	fresh := r.Back && hasReportedSince(f, r)
 	down := make(map[int]bool, len(r.Down))
 	for _, g := range r.Down {
 		down[g.ID] = true
 	}
 	for k := range f.In.Proxmox.Guests {
 		g := &f.In.Proxmox.Guests[k]
-		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || r.Back) {
+		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || fresh) {
 			r.Again = append(slices.Clip(r.Again), outage.Restart{Guest: guestName(g), Node: g.Node})
 			down[g.ID], r.Delayed = false, f.Now
 		}
@@ -108,6 +110,16 @@ func followGuests(f *Facts, r *ResetState) {
 	r.Down = slices.DeleteFunc(slices.Clone(r.Down), func(g downGuest) bool { return !down[g.ID] })
 
 	r.Awaited = len(r.awaited(f))
+}
+
+// hasReportedSince reports whether the status of a node's guests is newer than its reset. The other nodes keep its last report,
+// so the guests of a node that boots within a minute seem to run at once.
+func hasReportedSince(f *Facts, r *ResetState) bool {
+	const forgottenAfter = 80 * time.Second // A report counts for a minute, and the list is read every 10 s.
+
+	at := instants.Later(r.At, r.Since)
+
+	return f.In.Proxmox.Reported[r.Name] > at.Add(proxmox.LRMRound).Unix() || f.Ago(at) > forgottenAfter
 }
 
 // awaitsHA reports whether HA still has time to start the guests of a node that went down.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
@@ -59,12 +60,14 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 		p.Status, p.First = whatif.Unknown, fmt.Sprintf("the agent's report is %s old", format.Time(old.Duration()))
 	case old.Ahead():
 		p.Status, p.First = whatif.Unknown, "the agent's report is dated in the future, so its age is unknown"
-	case r.Severity >= checker.Critical, state == checker.NotSafe:
+	case state == checker.NotSafe, hasCriticalFault(r):
 		p.Status = whatif.Bad
-	case r.Severity == checker.Warning, state == checker.AtRisk:
+	case r.Severity >= checker.Warning, state == checker.AtRisk:
 		p.Status = whatif.Change
 	case r.Clustered() && !r.Quorum.Known:
 		p.Status, p.First = whatif.Unknown, "the state of quorum is unknown"
+	case r.Standing != nil && state == checker.SafetyUnknown:
+		p.Status, p.First = whatif.Unknown, r.Standing.Headline.String()
 	}
 	if p.First == "" && p.Status > 0 {
 		p.First = worstFinding(r)
@@ -159,6 +162,25 @@ func worstFinding(r *checker.Report) string {
 	}
 
 	return ""
+}
+
+// hasCriticalFault reports whether something is critical now that the state does not weigh: a host, a service or the configuration.
+// The state weighs the network, whose incidents stay critical for a while after their danger.
+func hasCriticalFault(r *checker.Report) bool {
+	if r.Standing == nil {
+		return r.Severity >= checker.Critical
+	}
+
+	lasts := func(i checker.Incident) bool {
+		ofHost := i.Cause.IsLocal() && i.Cause != incident.Stall || i.Traits().Condition && i.PartOf == ""
+
+		return i.Severity == checker.Critical && ofHost && incident.AsksForWork(i.Instruction)
+	}
+	apart := func(f checker.Finding) bool {
+		return f.Severity == checker.Critical && f.Incident == "" && f.Path == incident.Path{} && !checker.LookupEntry(f.Code).Ring
+	}
+
+	return slices.ContainsFunc(r.Incidents, lasts) || slices.ContainsFunc(r.Findings, apart)
 }
 
 // resets ends the first line: with the resets that a cut will cause, unless the headline has them, or with a full stop.

@@ -191,7 +191,7 @@ func TestFaultThatReturns(t *testing.T) {
 				}
 
 				r := w.Report(1)
-				if len(r.Past) != 1 || len(r.Incidents) == 0 || r.Incidents[0].Recurrence.Count != times || r.Standing.State == checker.Safe {
+				if len(r.Past) != 1 || len(r.Incidents) == 0 || r.Incidents[0].Verdict.Occurrences().Count != times || r.Standing.State == checker.Safe {
 					w.t.Fatalf("%s; %d past incidents; open: %+v", r.Standing.Word(), len(r.Past), r.Incidents)
 				}
 				check(w, r)

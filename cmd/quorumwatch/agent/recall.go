@@ -120,9 +120,8 @@ func salvage(text []byte) memory {
 
 	m := memory{Cluster: parts.Cluster, Node: parts.Node, Silence: parts.Silence, Acknowledged: parts.Acknowledged, Moves: parts.Moves}
 	m.State.Incidents.At = parts.State.Incidents.At
-	m.State.Incidents.Open = readable(parts.State.Incidents.Open)
-	m.State.Incidents.Past = readable(parts.State.Incidents.Past)
-	m.State.Incidents.Lasting = readable(parts.State.Incidents.Lasting)
+	lists := &parts.State.Incidents
+	m.State.Incidents.Open, m.State.Incidents.Past = incident.OnePerFault(readable(lists.Open), readable(lists.Lasting), readable(lists.Past))
 	return m
 }
 
@@ -209,7 +208,7 @@ func (j *judgeTask) recall(now time.Time, s stored) {
 	j.sites.recall(now, m.Sites, m.Trips)
 
 	shown, _ := facts.SplitNoted(j.state.Incidents.Open)
-	open, _ := incident.Record(slices.Concat(shown, j.state.Conditions.Open), j.state.Incidents.Lasting, nil)
+	open, _ := incident.Record(slices.Concat(shown, j.state.Conditions.Open), j.state.Incidents.Past)
 
 	select {
 	case j.memoryStore.recalled <- open:

@@ -65,8 +65,8 @@ func (o *Oracle) checkViews(now time.Duration) {
 
 // afterRepair are the steps that wait, or undo something.
 var afterRepair = []incident.Action{
-	"", incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionAwaitRing, "await-ha",
-	incident.ActionWait, incident.ActionExpectReset, incident.ActionAcceptReset, incident.ActionCheckGuests, "end-relief",
+	"", incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionWatch,
+	incident.ActionWait, incident.ActionExpectReset, incident.ActionAcceptReset, incident.ActionCheckGuests, incident.ActionEndRelief,
 }
 
 func workIn(in incident.Instruction) string {

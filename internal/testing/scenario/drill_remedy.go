@@ -38,7 +38,7 @@ var commandStarts = map[string][]fault.What{
 // asksNothing are the actions that promise no repair.
 var asksNothing = []incident.Action{
 	"", incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionCheckGuests,
-	incident.ActionWait, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionExpectReset, incident.ActionAcceptReset,
+	incident.ActionWait, incident.ActionWatch, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionExpectReset, incident.ActionAcceptReset,
 }
 
 // remediesOf returns the ways to follow an instruction on a node. Each must keep its promise. There is none if the

@@ -76,7 +76,7 @@ func (g *generator) badLine() {
 
 // The most messages of all agents about one outage, with its end, and how many more there may be if nodes are fenced.
 const (
-	outageLimit = 8
+	outageLimit = 6
 	fenceExtra  = 2
 )
 

@@ -3,6 +3,7 @@ package describe
 import (
 	"slices"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/topology"
@@ -16,29 +17,48 @@ var (
 	})
 )
 
-// spareLastLink replaces an instruction to work on the only link that carries packets at its target. An incident keeps
-// its link for a while after that has returned, and may have all links although one is dead. The dead one comes first.
-func spareLastLink(f *facts.Facts, in incident.Instruction) incident.Instruction {
-	if len(f.In.Cluster.Links) < 2 || !slices.Contains(touchesLink, in.Action) {
-		return in
+// workOn returns the step to work on some paths. It names the other links that are down there, and the silent nodes that run.
+func workOn(f *facts.Facts, action incident.Action, paths incident.Target, open []checker.Incident) incident.Instruction {
+	in := incident.Instruction{Action: action, Target: paths}
+	in.Down, in.DownSince = deadLinksAt(f, paths, open)
+	if slices.Contains(endsCut, action) {
+		in.Running, _ = byRunning(f, slices.Concat(paths.Nodes, paths.Across))
 	}
 
-	at := linksAt(f, in.Target)
-	if at.last == incident.AllLinks || at.dead[in.Target.Link] > 0 || at.cut && slices.Contains(endsCut, in.Action) {
-		return in
+	return in
+}
+
+// otherLinksFirst returns the step to repair some dead links, because that of the paths is the last one there.
+func otherLinksFirst(f *facts.Facts, paths incident.Target, down []int, open []checker.Incident) incident.Instruction {
+	in := incident.Instruction{Action: incident.ActionRepairOtherLinks, Target: paths}
+	in.Down, in.DownSince = deadLinksOr(f, paths, down, open)
+
+	return in
+}
+
+// deadLinkFirst returns the step for a dead link, if an action would touch the only link that carries packets on some paths. An
+// incident keeps its link for a while after that has returned, and may have all links although one is dead.
+func deadLinkFirst(f *facts.Facts, action incident.Action, paths incident.Target, open []checker.Incident) (in incident.Instruction, found bool) {
+	if len(f.In.Cluster.Links) < 2 || !slices.Contains(touchesLink, action) {
+		return in, false
 	}
 
-	safe := incident.Instruction{Action: incident.ActionRepairOtherLinks, Target: in.Target, Saves: in.Saves, Deadline: in.Deadline}
-	safe.Target.Link = at.last
-
-	deadForAll := slices.IndexFunc(f.In.Cluster.Links, func(l topology.Link) bool { return at.dead[l.Number] == at.pairs })
-	if slices.Contains(endsCut, in.Action) && deadForAll >= 0 {
-		safe.Action, safe.Target.Link, safe.Avoid = incident.ActionRepair, f.In.Cluster.Links[deadForAll].Number, incident.AvoidOtherLinks
-	} else {
-		safe.Down = linksWhere(f, func(link int) bool { return link != at.last && at.dead[link] > 0 })
+	at, ofCut := linksAt(f, paths), slices.Contains(endsCut, action)
+	if at.last == incident.AllLinks || at.dead[paths.Link] > 0 || at.cut && ofCut {
+		return in, false
 	}
 
-	return safe
+	if k := slices.IndexFunc(f.In.Cluster.Links, func(l topology.Link) bool { return at.dead[l.Number] == at.pairs }); k >= 0 && ofCut {
+		paths.Link = f.In.Cluster.Links[k].Number
+		in = workOn(f, incident.ActionRepair, paths, open)
+		in.Avoid = incident.AvoidOtherLinks
+
+		return in, true
+	}
+
+	paths.Link = at.last
+
+	return otherLinksFirst(f, paths, linksWhere(f, func(link int) bool { return link != at.last && at.dead[link] > 0 }), open), true
 }
 
 // linksWhere returns the numbers of the links that meet a condition.

@@ -33,7 +33,7 @@ func triedDeadline(f *facts.Facts, in incident.Instruction) *checker.Seconds {
 		return &deadline
 	}
 
-	// The ring may have to form twice. Start from the nodes' own deadlines, because the headline tries the instruction again.
+	// The ring may have to form twice.
 	for _, n := range f.HA.Nodes {
 		saved := slices.ContainsFunc(in.Saves, func(r checker.NodeRef) bool { return r.Name == n.Name })
 		if saved && n.Deadline != nil {
