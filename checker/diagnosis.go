@@ -9,7 +9,7 @@ const (
 	DiagnosisForced       Diagnosis = "forced"         // this node has quorum only because the expected votes were lowered
 	DiagnosisOwnCountdown Diagnosis = "own-countdown"  // this node is about to reset, and no clean cut says more
 	DiagnosisRepaired     Diagnosis = "repaired"       // the network is back, and Corosync or HA has yet to follow
-	DiagnosisOutage       Diagnosis = "outage"         // Corosync does not run on the missing nodes
+	DiagnosisCorosyncGone Diagnosis = "outage"         // Corosync does not run on the missing nodes
 	DiagnosisUnsettled    Diagnosis = "unsettled"      // some nodes reach each other only through others
 	DiagnosisSplit        Diagnosis = "split"          // a cut has divided the cluster, and Corosync has decided about this side
 	DiagnosisCutComing    Diagnosis = "cut-coming"     // it has not decided yet

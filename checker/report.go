@@ -171,7 +171,7 @@ type Path struct {
 	GapDirection  Direction      `json:"gap_direction"`    // which direction is dead
 	GapForward    Seconds        `json:"gap_forward"`      // present delivery gap towards the peer
 	GapBackward   Seconds        `json:"gap_backward"`
-	Outage        time.Time      `json:"outage_since,omitzero"`
+	Downtime      time.Time      `json:"outage_since,omitzero"`
 	LastHeard     time.Time      `json:"last_heard,omitzero"`
 	RTT           RTT            `json:"rtt"`
 	Trips         stats.Trips    `json:"-"`       // all round trips, for metrics

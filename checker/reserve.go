@@ -43,11 +43,11 @@ type Reserve struct {
 	FromReplica   int       `json:"from_replica,omitempty"`
 	OldestReplica time.Time `json:"oldest_replica,omitzero"`
 
-	// Outage names a shared storage that fails too, or may. Hanging counts the guests of the other nodes that lose a storage,
+	// StorageLoss names a shared storage that fails too, or may. Hanging counts the guests of the other nodes that lose a storage,
 	// and MayHang those that may.
-	Outage  placement.Obstacle `json:"outage,omitzero"`
-	Hanging int                `json:"hanging,omitempty"`
-	MayHang int                `json:"may_hang,omitempty"`
+	StorageLoss placement.Obstacle `json:"outage,omitzero"`
+	Hanging     int                `json:"hanging,omitempty"`
+	MayHang     int                `json:"may_hang,omitempty"`
 
 	// Unexamined has the facts that are unknown, and Unplaced the storages of which it is unknown whether they fail too.
 	Unexamined []placement.Reason `json:"unexamined,omitempty"`
@@ -87,8 +87,8 @@ func Reserves(next []NextFailure, c *proxmox.Placement) (all []Reserve) {
 
 		if loss := lossOf(f); NeedsReserve(f) && c.Disarm == "" {
 			all = append(all, summarize(f, c.ReserveAfter(loss)))
-		} else if outages := c.Outages(loss); slices.ContainsFunc(outages, func(o placement.Outage) bool { return len(o.Staying) > 0 }) {
-			all = append(all, summarize(f, placement.Reserve{Outages: outages}))
+		} else if storageLosses := c.StorageLosses(loss); slices.ContainsFunc(storageLosses, func(o placement.StorageLoss) bool { return len(o.Staying) > 0 }) {
+			all = append(all, summarize(f, placement.Reserve{StorageLosses: storageLosses}))
 		}
 	}
 
@@ -106,7 +106,7 @@ func summarize(f *NextFailure, answer placement.Reserve) Reserve {
 	for _, g := range answer.Guests {
 		r.count(g)
 	}
-	r.countOutages(answer.Outages)
+	r.countStorageLosses(answer.StorageLosses)
 	slices.Sort(r.Unexamined)
 
 	unsized := slices.Contains(r.Unexamined, placement.NoMemory) || slices.Contains(r.Unexamined, placement.Unread)
@@ -177,11 +177,11 @@ func (r *Reserve) Hindrance() string {
 	case hanging == "":
 		return stranded
 	case stranded == "":
-		return fmt.Sprintf("%s: %s", hanging, r.Outage)
-	case r.Obstacle == r.Outage:
+		return fmt.Sprintf("%s: %s", hanging, r.StorageLoss)
+	case r.Obstacle == r.StorageLoss:
 		return hanging + ", and " + stranded
 	default:
-		return fmt.Sprintf("%s: %s; and %s", hanging, r.Outage, stranded)
+		return fmt.Sprintf("%s: %s; and %s", hanging, r.StorageLoss, stranded)
 	}
 }
 

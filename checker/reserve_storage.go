@@ -30,8 +30,8 @@ func lossOf(f *NextFailure) (loss placement.Loss) {
 	return loss
 }
 
-// countOutages adds what the storages do to the guests of the other nodes. The worst outage comes first.
-func (r *Reserve) countOutages(all []placement.Outage) {
+// countStorageLosses adds what the storages do to the guests of the other nodes. The worst storage loss comes first.
+func (r *Reserve) countStorageLosses(all []placement.StorageLoss) {
 	counted := map[string]bool{}
 
 	for _, o := range all {
@@ -43,8 +43,8 @@ func (r *Reserve) countOutages(all []placement.Outage) {
 			continue
 		}
 
-		if r.Outage.Reason == "" {
-			r.Outage = o.Obstacle
+		if r.StorageLoss.Reason == "" {
+			r.StorageLoss = o.Obstacle
 		}
 		for _, id := range o.Staying {
 			switch {

@@ -33,12 +33,12 @@ type Config struct {
 	MaxPeers int     // peers per socket that only Allow admits (default 256)
 
 	// WindowsAge is the maximum age of the windows in an Observation while nothing happens on the path. Computing them
-	// is most of the cost of an Observation. They are always current during an outage, and after a loss, a stall or a change
+	// is most of the cost of an Observation. They are always current during a downtime, and after a loss, a stall or a change
 	// of the round-trip time. Zero disables the cache.
 	WindowsAge time.Duration
 
 	// Doze saves CPU time with up to eight paths. Their probes are sent at one instant instead of those of Plan, and the
-	// Prober sleeps while it expects no request. It notices an outage as soon as without Doze.
+	// Prober sleeps while it expects no request. It notices a downtime as soon as without Doze.
 	Doze bool
 
 	// LostAfter is stats.Config.LostAfter of all paths.

@@ -48,7 +48,7 @@
 // Light loss needs more probes, so the path also compares the flows with its own probes, for up to an hour.
 //
 // If no probe of a path is answered, all of its flows are tried at once. The sessions of the path move to one that is
-// answered, so a faulty member does not look like an outage. That requires a peer that probes from several ports too.
+// answered, so a faulty member does not look like a downtime. That requires a peer that probes from several ports too.
 //
 // # Excused losses
 //

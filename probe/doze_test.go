@@ -67,7 +67,7 @@ func (c dozeCase) play(t *testing.T, doze bool) (result dozeResult) {
 			synctest.Wait()
 
 			for i := range x.p {
-				if o := x.observe(i); o.Summary.Outage.For > 0 || o.Flows.Faulty > 0 || x.p[i].Pauses().Count > 0 {
+				if o := x.observe(i); o.Summary.Downtime.For > 0 || o.Flows.Faulty > 0 || x.p[i].Pauses().Count > 0 {
 					t.Fatalf("%+v, doze %v: end %d of a healthy path: %+v", c, doze, i, o)
 				}
 			}
@@ -121,7 +121,7 @@ func TestDoze(t *testing.T) {
 	}
 }
 
-// TestDozeExcusesStall checks that a stall is not taken for an outage, at whichever instant of a doze it begins.
+// TestDozeExcusesStall checks that a stall is not taken for a downtime, at whichever instant of a doze it begins.
 func TestDozeExcusesStall(t *testing.T) {
 	for after := time.Millisecond; after < probe.DefaultInterval; after += 6 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {

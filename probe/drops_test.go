@@ -53,8 +53,8 @@ func TestKernelDrops(t *testing.T) {
 		watch(10 * time.Second)
 		n.SetBoth(addrA, addrB, simnet.Link{Down: true})
 		watch(time.Second)
-		if s := x.summary(0); s.Outage.For < 900*time.Millisecond || s.Outage.HostPaused || s.Unanswered < 15 {
-			t.Errorf("in the outage: %+v, %d unanswered", s.Outage, s.Unanswered)
+		if s := x.summary(0); s.Downtime.For < 900*time.Millisecond || s.Downtime.HostPaused || s.Unanswered < 15 {
+			t.Errorf("in the outage: %+v, %d unanswered", s.Downtime, s.Unanswered)
 		}
 		n.SetBoth(addrA, addrB, healthy)
 		watch(5 * time.Second)

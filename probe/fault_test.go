@@ -77,8 +77,8 @@ func TestBlackout(t *testing.T) {
 				}
 				time.Sleep(d - time.Millisecond)
 				s := x.summary(0)
-				if s.Outage.For < d-interval-rtt || s.Outage.For > d || s.Outage.HostPaused {
-					t.Errorf("%v %+v: outage %+v while it lasts", d, c, s.Outage)
+				if s.Downtime.For < d-interval-rtt || s.Downtime.For > d || s.Downtime.HostPaused {
+					t.Errorf("%v %+v: outage %+v while it lasts", d, c, s.Downtime)
 				}
 				if n := int(d / interval); s.Unanswered < n-2 || s.Unanswered > n {
 					t.Errorf("%v %+v: %d unanswered, want about %d", d, c, s.Unanswered, n)
@@ -256,7 +256,7 @@ func TestBlackHole(t *testing.T) {
 		l.MTU, l.BlackHole = 1400, true
 		x.net.Set(addrA, addrB, l)
 		time.Sleep(15 * time.Second)
-		if o := x.observe(0); o.Summary.Full.Sent < 10 || o.Summary.Full.Received != 0 || o.Summary.Windows[1].Lost != 0 || o.Summary.Outage.For != 0 {
+		if o := x.observe(0); o.Summary.Full.Sent < 10 || o.Summary.Full.Received != 0 || o.Summary.Windows[1].Lost != 0 || o.Summary.Downtime.For != 0 {
 			t.Errorf("black hole: %+v %+v", o.Summary.Full, o.Summary.Windows[1].Counters)
 		}
 		l.BlackHole = false

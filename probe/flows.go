@@ -190,7 +190,7 @@ func (q *path) flowLoss(now time.Time) stats.FlowLoss {
 }
 
 // switchFlow tries all flows of a path whose current flow is silent. As soon as one of them is answered, the sessions of the path move
-// there, so that a faulty member does not look like an outage of the path. Whether Corosync's own flow uses that member shows in the state
+// there, so that a faulty member does not look like a downtime of the path. Whether Corosync's own flow uses that member shows in the state
 // of knet's link. It requires that the peer accepts sessions from all ports.
 func (p *Prober) switchFlow(q *path, now time.Time) {
 	best, due := q.alternatives(now)
@@ -216,7 +216,7 @@ func (q *path) alternatives(now time.Time) (best *socket, due []extra) {
 	if !q.multiPort || len(q.flows) == 0 {
 		return nil, nil
 	}
-	since, least := q.stats.Present(now).Outage.Since, math.MaxInt
+	since, least := q.stats.Present(now).Downtime.Since, math.MaxInt
 	if since.IsZero() {
 		return nil, nil
 	}

@@ -155,7 +155,7 @@ func TestEqualFlows(t *testing.T) {
 				x.net.SetBoth(addrA, addrB, l)
 				for i := range 3000 {
 					time.Sleep(100 * time.Millisecond)
-					if i%100 == 50 { // short outages
+					if i%100 == 50 { // short downtimes
 						x.net.SetBoth(addrA, addrB, simnet.Link{Down: true})
 					} else if i%100 == 55 {
 						x.net.SetBoth(addrA, addrB, l)

@@ -302,8 +302,8 @@ func TestSessionsAreBounded(t *testing.T) {
 			t.Errorf("%d refused", n)
 		}
 		time.Sleep(12 * time.Second)
-		if s := x.summary(0); s.Outage.For != 0 {
-			t.Errorf("the flood cut off the peer: %+v", s.Outage)
+		if s := x.summary(0); s.Downtime.For != 0 {
+			t.Errorf("the flood cut off the peer: %+v", s.Downtime)
 		}
 	})
 }
@@ -321,7 +321,7 @@ func TestReflectOnly(t *testing.T) {
 		t.Cleanup(x.close)
 		time.Sleep(5 * time.Second)
 		s := x.summary(0)
-		if s.Outage.For != 0 || s.Windows[0].Received < 19 {
+		if s.Downtime.For != 0 || s.Windows[0].Received < 19 {
 			t.Errorf("%+v", s)
 		}
 		if s.Forward.Known != true {
@@ -376,7 +376,7 @@ func TestStrangersFlood(t *testing.T) {
 		}
 		x.start(0, nil)
 		time.Sleep(5 * time.Second)
-		if s := x.summary(0); s.Outage.For != 0 || s.Windows[0].Received < 18 {
+		if s := x.summary(0); s.Downtime.For != 0 || s.Windows[0].Received < 18 {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -406,7 +406,7 @@ func TestGarbage(t *testing.T) {
 			t.Errorf("%d answered: %+v", after.Reflected-before.Reflected, after)
 		}
 		time.Sleep(5 * time.Second)
-		if s := x.summary(1); s.Outage.For != 0 || s.Windows[0].Lost != 0 || s.Windows[0].Received < 18 {
+		if s := x.summary(1); s.Downtime.For != 0 || s.Windows[0].Lost != 0 || s.Windows[0].Received < 18 {
 			t.Errorf("afterwards: %+v", s)
 		}
 	})
@@ -423,8 +423,8 @@ func TestForgedRefusal(t *testing.T) {
 		for _, quote := range [][]byte{nil, make([]byte, 8), make([]byte, 152), (*seen)[0], (*seen)[10]} {
 			x.net.InjectRefusal(port(addrB), port(addrA), quote)
 			time.Sleep(time.Millisecond)
-			if o := x.observe(0); !o.Refused.IsZero() || o.Summary.Outage.For < 900*time.Millisecond {
-				t.Errorf("quote of %d bytes: refused %v, outage %+v", len(quote), o.Refused, o.Summary.Outage)
+			if o := x.observe(0); !o.Refused.IsZero() || o.Summary.Downtime.For < 900*time.Millisecond {
+				t.Errorf("quote of %d bytes: refused %v, outage %+v", len(quote), o.Refused, o.Summary.Downtime)
 			}
 		}
 	})

@@ -16,14 +16,14 @@ func TestPeerRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, x *pair) {
 		x.stop[1]()
 		time.Sleep(3 * time.Second)
-		if o := x.observe(0); time.Since(o.Refused) > interval+rtt || o.Summary.Outage.For < 2900*time.Millisecond {
-			t.Errorf("peer's agent gone: %v %+v", o.Refused, o.Summary.Outage)
+		if o := x.observe(0); time.Since(o.Refused) > interval+rtt || o.Summary.Downtime.For < 2900*time.Millisecond {
+			t.Errorf("peer's agent gone: %v %+v", o.Refused, o.Summary.Downtime)
 		}
 		x.start(1, nil)
 		time.Sleep(5 * time.Second)
 		for i := range 2 {
 			s := x.summary(i)
-			if s.Outage.For != 0 || s.Windows[0].Lost != 0 || !s.Forward.Known || s.Backward.Gap > 60*time.Millisecond {
+			if s.Downtime.For != 0 || s.Windows[0].Lost != 0 || !s.Forward.Known || s.Backward.Gap > 60*time.Millisecond {
 				t.Errorf("end %d after the restart: %+v", i, s)
 			}
 		}
@@ -46,7 +46,7 @@ func TestClockStep(t *testing.T) {
 					s := x.summary(i)
 					w := s.Windows[2]
 					if w.Lost != 0 || w.WorstGap != 0 || w.WorstGapForward != 0 || w.WorstGapBackward != 0 ||
-						w.RTT.Max != rtt || w.RTT.Min != rtt || s.Outage.For != 0 {
+						w.RTT.Max != rtt || w.RTT.Min != rtt || s.Downtime.For != 0 {
 						t.Errorf("clock of %d by %v: end %d: %+v", end, step, i, w)
 					}
 				}
@@ -68,7 +68,7 @@ func TestClockSetBackAndRestart(t *testing.T) {
 		time.Sleep(time.Second)
 		x.start(1, nil)
 		time.Sleep(12 * time.Second)
-		if s := x.summary(1); s.Outage.For != 0 || !s.RTT.Known {
+		if s := x.summary(1); s.Downtime.For != 0 || !s.RTT.Known {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -92,7 +92,7 @@ func TestClockSetRightAndRestart(t *testing.T) {
 		time.Sleep(time.Second)
 		x.start(0, nil)
 		time.Sleep(15 * time.Second)
-		if s := x.summary(0); s.Outage.For != 0 || !s.RTT.Known || s.Full.Received == 0 {
+		if s := x.summary(0); s.Downtime.For != 0 || !s.RTT.Known || s.Full.Received == 0 {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -126,7 +126,7 @@ func TestNewSessionsAfterClockSetBack(t *testing.T) {
 		x.p[1].SetTargets([]probe.Target{other})
 		x.p[1].SetBulletin([]byte("later"))
 		time.Sleep(5 * time.Second)
-		if s := x.summary(1); s.Outage.For != 0 || s.Total.Lost != 0 || s.Total.Received < 80 || s.Full.Received != s.Full.Sent {
+		if s := x.summary(1); s.Downtime.For != 0 || s.Total.Lost != 0 || s.Total.Received < 80 || s.Full.Received != s.Full.Sent {
 			t.Errorf("%+v", s)
 		}
 		if b := x.p[0].Bulletins(); len(b) != 1 || string(b[0].Data) != "later" || time.Since(b[0].At) > time.Second {
@@ -183,25 +183,25 @@ func TestLongestPause(t *testing.T) {
 func checkPaused(t *testing.T, when string, s stats.Summary) {
 	t.Helper()
 	w := s.Windows[1]
-	if w.Lost != 0 || w.WorstGap != 0 || s.Outage.For != 0 || s.Unanswered != 0 || s.Forward.Gap > 2*interval {
-		t.Errorf("%s: %+v\noutage %+v unanswered %d forward %+v", when, w, s.Outage, s.Unanswered, s.Forward)
+	if w.Lost != 0 || w.WorstGap != 0 || s.Downtime.For != 0 || s.Unanswered != 0 || s.Forward.Gap > 2*interval {
+		t.Errorf("%s: %+v\noutage %+v unanswered %d forward %+v", when, w, s.Downtime, s.Unanswered, s.Forward)
 	}
 }
 
-// TestHostPauseInOutage checks that a stall does not hide a cut that began before it and continues after it.
-func TestHostPauseInOutage(t *testing.T) {
+// TestHostPauseInDowntime checks that a stall does not hide a cut that began before it and continues after it.
+func TestHostPauseInDowntime(t *testing.T) {
 	bubble(t, func(t *testing.T, x *pair) {
 		x.net.SetBoth(addrA, addrB, simnet.Link{Down: true})
 		time.Sleep(2 * time.Second)
 		x.host[0].Stop()
 		time.Sleep(time.Second)
 		x.host[0].Cont()
-		if s := x.summary(0); !s.Outage.HostPaused || s.Outage.For < 2900*time.Millisecond {
-			t.Errorf("at once: %+v", s.Outage)
+		if s := x.summary(0); !s.Downtime.HostPaused || s.Downtime.For < 2900*time.Millisecond {
+			t.Errorf("at once: %+v", s.Downtime)
 		}
 		time.Sleep(200 * time.Millisecond)
-		if s := x.summary(0); s.Outage.HostPaused || s.Outage.For < 3100*time.Millisecond {
-			t.Errorf("later: %+v", s.Outage)
+		if s := x.summary(0); s.Downtime.HostPaused || s.Downtime.For < 3100*time.Millisecond {
+			t.Errorf("later: %+v", s.Downtime)
 		}
 		time.Sleep(800 * time.Millisecond)
 		x.net.SetBoth(addrA, addrB, healthy)
@@ -217,13 +217,13 @@ func TestAddressGoesAndComes(t *testing.T) {
 		x.host[0].Remove(addrA)
 		time.Sleep(3 * time.Second)
 		o := x.observe(0)
-		if o.Err == "" || o.Summary.Outage.For < 2900*time.Millisecond {
-			t.Errorf("address gone: %q, outage %+v", o.Err, o.Summary.Outage)
+		if o.Err == "" || o.Summary.Downtime.For < 2900*time.Millisecond {
+			t.Errorf("address gone: %q, outage %+v", o.Err, o.Summary.Downtime)
 		}
 		x.host[0].Add(addrA)
 		time.Sleep(2 * time.Second)
-		if o := x.observe(0); o.Err != "" || o.Summary.Outage.For != 0 {
-			t.Errorf("address back: %q, outage %+v", o.Err, o.Summary.Outage)
+		if o := x.observe(0); o.Err != "" || o.Summary.Downtime.For != 0 {
+			t.Errorf("address back: %q, outage %+v", o.Err, o.Summary.Downtime)
 		}
 	})
 }
@@ -241,8 +241,8 @@ func TestAddressNotThereYet(t *testing.T) {
 		}
 		x.host[0].Add(addrA)
 		time.Sleep(2 * time.Second)
-		if o := x.observe(0); o.Err != "" || o.Summary.Outage.For != 0 {
-			t.Errorf("%q %+v", o.Err, o.Summary.Outage)
+		if o := x.observe(0); o.Err != "" || o.Summary.Downtime.For != 0 {
+			t.Errorf("%q %+v", o.Err, o.Summary.Downtime)
 		}
 	})
 }
@@ -260,7 +260,7 @@ func TestTargetsComeAndGo(t *testing.T) {
 			o[0].Summary.Windows[1].Lost != 0 {
 			t.Fatalf("%+v", o)
 		}
-		if s := o[1].Summary; o[1].Remote != c || s.Outage.For < 2*time.Second || s.EverHeard || s.Forward.Known {
+		if s := o[1].Summary; o[1].Remote != c || s.Downtime.For < 2*time.Second || s.EverHeard || s.Forward.Known {
 			t.Errorf("absent peer: %+v", s)
 		}
 		x.p[0].SetTargets([]probe.Target{other})
@@ -275,7 +275,7 @@ func TestTargetsComeAndGo(t *testing.T) {
 		x.p[0].SetTargets([]probe.Target{x.target(0)})
 		x.p[1].SetTargets([]probe.Target{x.target(1)})
 		time.Sleep(5 * time.Second)
-		if s := x.summary(0); s.Outage.For != 0 || s.Windows[0].Received < 18 {
+		if s := x.summary(0); s.Downtime.For != 0 || s.Windows[0].Received < 18 {
 			t.Errorf("after coming back: %+v", s)
 		}
 	})
@@ -357,12 +357,12 @@ func TestTroubledAndOldWindows(t *testing.T) {
 		if n := x.p[0].Troubled(time.Now()); n != 1 {
 			t.Errorf("%d troubled", n)
 		}
-		if s := x.summary(0); s.Outage.For == 0 || s.Windows[0].WorstGap == 0 {
+		if s := x.summary(0); s.Downtime.For == 0 || s.Windows[0].WorstGap == 0 {
 			t.Errorf("%+v", s)
 		}
 		x.net.Set(addrA, addrB, healthy)
 		time.Sleep(interval)
-		if s := x.summary(0); s.Outage.For != 0 || s.Windows[0].WorstGap < interval {
+		if s := x.summary(0); s.Downtime.For != 0 || s.Windows[0].WorstGap < interval {
 			t.Errorf("after the outage: %+v", s.Windows[0])
 		}
 		x.host[0].Remove(addrA)

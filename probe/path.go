@@ -36,7 +36,7 @@ type path struct {
 	flows     []flow // from all source ports; nil if there is only one
 	multiPort bool   // the peer probes from several source ports too, and so accepts sessions from any port of this node
 	weak      weakFlows
-	triedAll  time.Time // when all flows were last tried because of an outage
+	triedAll  time.Time // when all flows were last tried because of a downtime
 	expected  time.Time // The peer's next token-sized probe should arrive then.
 	bulletin  Bulletin
 	last      lastReply
@@ -48,7 +48,7 @@ type path struct {
 type windowCache struct {
 	windows   []stats.Window
 	at        time.Time // zero: invalid
-	undecided bool      // during an outage
+	undecided bool      // during a downtime
 	lost      uint64
 	rtt       time.Duration // smoothed
 }
@@ -57,10 +57,10 @@ type windowCache struct {
 func (q *path) summary(now time.Time) stats.Summary {
 	c := &q.windows
 	s := q.stats.Present(now)
-	changed := c.undecided || s.Outage.For > 0 || s.Total.Lost != c.lost || (s.RTT.Smoothed-c.rtt).Abs() > time.Millisecond
+	changed := c.undecided || s.Downtime.For > 0 || s.Total.Lost != c.lost || (s.RTT.Smoothed-c.rtt).Abs() > time.Millisecond
 	if changed || c.at.IsZero() || now.Sub(c.at) >= q.windowsAge {
 		s = q.stats.Summary(now)
-		*c = windowCache{windows: s.Windows, at: now, undecided: s.Outage.For > 0, lost: s.Total.Lost, rtt: s.RTT.Smoothed}
+		*c = windowCache{windows: s.Windows, at: now, undecided: s.Downtime.For > 0, lost: s.Total.Lost, rtt: s.RTT.Smoothed}
 	}
 	s.Windows = c.windows
 	return s

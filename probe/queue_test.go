@@ -39,7 +39,7 @@ func TestOwnQueue(t *testing.T) {
 	}
 }
 
-// TestPortHangs has a port that receives, and keeps all that it should send. That is an outage, and no wait.
+// TestPortHangs has a port that receives, and keeps all that it should send. That is a downtime, and no wait.
 func TestPortHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := newPair(t)
@@ -52,8 +52,8 @@ func TestPortHangs(t *testing.T) {
 		}
 
 		time.Sleep(2500 * time.Millisecond)
-		if s := x.summary(0); s.Unanswered < 2 || s.Outage.For < 2500*time.Millisecond || s.PortWait != 0 {
-			t.Errorf("a misses %d answers since %v, and its port's wait is %v", s.Unanswered, s.Outage.For, s.PortWait)
+		if s := x.summary(0); s.Unanswered < 2 || s.Downtime.For < 2500*time.Millisecond || s.PortWait != 0 {
+			t.Errorf("a misses %d answers since %v, and its port's wait is %v", s.Unanswered, s.Downtime.For, s.PortWait)
 		}
 	})
 }

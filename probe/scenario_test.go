@@ -114,7 +114,7 @@ func TestHealthy(t *testing.T) {
 		if w.RTT.Min != 4*time.Millisecond || w.RTT.Max != 4*time.Millisecond || w.Jitter != 0 {
 			t.Errorf("RTT %+v jitter %v, want exactly 4 ms and 0", w.RTT, w.Jitter)
 		}
-		if !s.RTT.Known || s.RTT.Smoothed != 4*time.Millisecond || s.Outage.For != 0 || s.Unanswered != 0 {
+		if !s.RTT.Known || s.RTT.Smoothed != 4*time.Millisecond || s.Downtime.For != 0 || s.Unanswered != 0 {
 			t.Errorf("summary: %+v", s)
 		}
 		if !s.Forward.Known || !s.Backward.Known || s.Forward.Gap > 55*time.Millisecond || s.Backward.Gap > 55*time.Millisecond {

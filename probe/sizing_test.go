@@ -84,7 +84,7 @@ func TestHolesOnLoopback(t *testing.T) {
 	}
 }
 
-// TestNoHole: neither an outage, nor loss, nor a device that delays large packets looks like a limit.
+// TestNoHole: neither a downtime, nor loss, nor a device that delays large packets looks like a limit.
 func TestNoHole(t *testing.T) {
 	for name, l := range map[string]simnet.Link{
 		"outage": {Down: true},

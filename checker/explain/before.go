@@ -26,11 +26,11 @@ func (l *Logs) hostTrouble(f *fault) []statement {
 // changesBefore names the last change of the cluster before a fault whose cause is not sure: a node that joined or
 // left, or a new configuration.
 func (l *Logs) changesBefore(f *fault) []statement {
-	if f.cause != unexplainedReset && f.cause != blocked && f.cause != commonOutage {
+	if f.cause != unexplainedReset && f.cause != blocked && f.cause != commonDowntime {
 		return nil
 	}
 
-	for _, s := range slices.Backward(l.signs(f.from.Add(-nearby), f.from.Add(briefOutage), logs.NewMembership, logs.ConfigReload)) {
+	for _, s := range slices.Backward(l.signs(f.from.Add(-nearby), f.from.Add(briefDowntime), logs.NewMembership, logs.ConfigReload)) {
 		what := "Corosync reloaded its configuration"
 		switch joined, left := s.IDs("joined"), s.IDs("left"); {
 		case len(left) > 0:
@@ -49,7 +49,7 @@ func (l *Logs) changesBefore(f *fault) []statement {
 // pmxcfs corrected that, or the log ends too soon to tell.
 func (s *sign) staleMembers() (stale []uint32) {
 	n := s.node
-	ring := n.between(s.At.Add(-briefOutage), s.At, logs.NewMembership)
+	ring := n.between(s.At.Add(-briefDowntime), s.At, logs.NewMembership)
 	if len(ring) < 2 {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (l *Logs) blameStaleMember(all []*fault) {
 		f.blamed = format.List(l.names(stale))
 
 		for _, o := range all {
-			itsEnd := o != f && slices.Contains(o.ids, stale[0]) && o.from.Sub(f.from).Abs() < briefOutage && len(o.ends) == 0
+			itsEnd := o != f && slices.Contains(o.ids, stale[0]) && o.from.Sub(f.from).Abs() < briefDowntime && len(o.ends) == 0
 			if itsEnd && (f.trigger == nil || o.name == CauseConfigVersion) {
 				f.trigger = o
 			}
@@ -98,7 +98,7 @@ func (l *Logs) unknownError(f *fault) []statement {
 		return nil
 	}
 
-	from := f.from.Add(-briefOutage)
+	from := f.from.Add(-briefDowntime)
 	first := slices.MinFunc(f.grounds, func(a, b *sign) int { return a.At.Compare(b.At) }).At
 	for _, s := range l.linesOf(f, from, first) {
 		if s.weight == troubling {

@@ -113,7 +113,7 @@ func (s *sign) otherPort(o *sign) bool { return s.Kind == logs.CarrierDown && s.
 
 // carrierBack returns the line with which a port regained the carrier that it lost in this one, or nil.
 func (s *sign) carrierBack() *sign {
-	later := s.node.between(s.At, s.At.Add(longestOutage))
+	later := s.node.between(s.At, s.At.Add(longestDowntime))
 	for _, o := range later[slices.Index(later, s)+1:] {
 		if o.Kind == logs.CarrierUp && o.port() == s.port() {
 			return o

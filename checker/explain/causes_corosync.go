@@ -212,7 +212,7 @@ func gradeStop(_ *Logs, f *fault) Confidence {
 		n.has(s.At, s.At.Add(2*time.Minute), logs.LockLost, logs.WatchdogWarning, logs.WatchdogExpired)
 	answered := n.has(s.At, s.At.Add(nearby), logs.CorosyncStop, logs.CorosyncSignal, logs.CorosyncExit, logs.PmxcfsNoCorosync)
 	switch {
-	case !answered && n.daemons[logs.Corosync] && n.until().After(s.At.Add(briefOutage)): // It may have hung before.
+	case !answered && n.daemons[logs.Corosync] && n.until().After(s.At.Add(briefDowntime)): // It may have hung before.
 		return Possible
 	case requested && ranOn:
 		return Certain

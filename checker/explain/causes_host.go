@@ -144,7 +144,7 @@ var (
 			"the last lines of {nodes} before {at} show what the shutdown was waiting for",
 		},
 	}
-	outage = &cause{
+	downtime = &cause{
 		name: CausePowerLoss, confidence: Likely, reach: time.Hour, stopsHost: true,
 		what:    "{nodes} stopped suddenly, most likely because the power failed.",
 		why:     []string{"There is no shutdown, no watchdog and no panic in the log before it ends."},
@@ -155,9 +155,9 @@ var (
 			"check the circuit and the power supply, not the cluster",
 		},
 	}
-	commonOutage = &cause{
+	commonDowntime = &cause{
 		name: CausePowerLoss, confidence: Likely, reach: time.Hour, stopsHost: true,
-		grade:   gradeCommonOutage,
+		grade:   gradeCommonDowntime,
 		what:    "{nodes} stopped suddenly, most likely because the power failed.",
 		because: "They stopped together, without a shutdown, a watchdog or a panic in their logs, so something failed that they share.",
 		reasons: (*Logs).stopReasons,
@@ -189,9 +189,9 @@ var (
 	}
 )
 
-// gradeCommonOutage doubts a loss of power if HA may have reset the nodes: its last lines often do not reach the disk.
+// gradeCommonDowntime doubts a loss of power if HA may have reset the nodes: its last lines often do not reach the disk.
 // HA resets each node by its own timer, so not all in the same second.
-func gradeCommonOutage(_ *Logs, f *fault) Confidence {
+func gradeCommonDowntime(_ *Logs, f *fault) Confidence {
 	for _, e := range f.ends {
 		armed, _ := e.node.armed(e.At)
 		if armed && e.Back.Sub(e.At) < quietPeriod && e.At.Sub(f.from) > longerThanAMoment {

@@ -122,7 +122,7 @@ var ringSymptoms = []*cause{
 	{
 		name: CauseMTU, confidence: Possible, kinds: []logs.Kind{logs.Retransmit}, symptom: true,
 		when: func(l *Logs, s *sign) bool {
-			linkFailed := s.last.Sub(s.At) < briefOutage && len(l.signs(s.At.Add(-briefOutage), s.last.Add(briefOutage), logs.LinkDown)) > 0
+			linkFailed := s.last.Sub(s.At) < briefDowntime && len(l.signs(s.At.Add(-briefDowntime), s.last.Add(briefDowntime), logs.LinkDown)) > 0
 			return s.count >= stuckRetransmits && !linkFailed && !s.node.has(s.At, s.last.Add(nearby), logs.FailedToReceive)
 		},
 		what:    "Some messages between the nodes do not arrive, although they are sent again and again, while others do.",

@@ -36,10 +36,10 @@ func (d down) pair() incident.Path { return incident.PathOf(d.node.id, d.peer, 0
 // ofLink reports whether a line about a link shows the loss, and not only a line about the members.
 func (d down) ofLink() bool { return d.Kind == logs.LinkDown }
 
-// briefOutage is the time within which a link that only lost some heartbeats is back.
-const briefOutage = 15 * time.Second
+// briefDowntime is the time within which a link that only lost some heartbeats is back.
+const briefDowntime = 15 * time.Second
 
-func (d down) brief() bool { return !d.up.IsZero() && d.up.Sub(d.At) < briefOutage }
+func (d down) brief() bool { return !d.up.IsZero() && d.up.Sub(d.At) < briefDowntime }
 
 // findDowns returns the losses of contact that a node logged. The members say little about paths, because one bad path
 // makes others leave, too. So they count only if no log has a line about a link at that time, as with Corosync 2.
@@ -119,8 +119,8 @@ func (d down) keptOut() bool {
 	})
 }
 
-// longestOutage is the time after which a lost link is a state of the cluster, and no longer the cause of other faults.
-const longestOutage = 24 * time.Hour
+// longestDowntime is the time after which a lost link is a state of the cluster, and no longer the cause of other faults.
+const longestDowntime = 24 * time.Hour
 
 // lateReturn returns when the last of the links was back that a fault took down for longer than that, or zero if one of
 // them did not come back.
@@ -129,7 +129,7 @@ func (f *fault) lateReturn() (at time.Time) {
 		if !d.up.IsZero() {
 			continue
 		}
-		later := d.node.between(d.At.Add(longestOutage), d.node.until(), logs.LinkUp, logs.NewMembership)
+		later := d.node.between(d.At.Add(longestDowntime), d.node.until(), logs.LinkUp, logs.NewMembership)
 		i := slices.IndexFunc(later, func(s *sign) bool {
 			sameLink := s.ID("node") == d.peer && (d.whole || s.Int("link") == d.link)
 			return sameLink || f.costsQuorum() && slices.Contains(s.IDs("joined"), d.peer)
@@ -155,7 +155,7 @@ func (d *down) findReturn() {
 	n := d.node
 	gone := !d.ofLink() // A ring can hold without this path, so its members count only once the peer has left it.
 
-	later := n.between(d.At, d.At.Add(longestOutage))
+	later := n.between(d.At, d.At.Add(longestDowntime))
 	for _, s := range later[slices.Index(later, d.sign)+1:] {
 		downAgain := s.Kind == logs.LinkDown && s.ID("node") == d.peer && s.Int("link") == d.link
 		if downAgain && d.ofLink() && s.At.Sub(d.At) > clockNoise {
@@ -213,7 +213,7 @@ func (d down) endured() bool {
 		return n.has(d.At.Add(-2*nearby), d.At.Add(-longerThanAMoment), logs.TokenLost) || back.Sub(d.At) >= 2*longerThanAMoment
 	case !back.IsZero():
 		return back.Sub(d.At) >= 2*longerThanAMoment
-	case !d.whole && n.until().Sub(d.At) >= briefOutage:
+	case !d.whole && n.until().Sub(d.At) >= briefDowntime:
 		return true
 	}
 	return n.has(d.At.Add(longerThanAMoment), d.At.Add(2*nearby), logs.LeaveMissing, logs.QuorumLost, logs.PmxcfsNoQuorum, logs.LockLost,
@@ -283,7 +283,7 @@ func (f *fault) takesDown(d down) bool {
 	// Contact returns when a stall ends. If it stays away, something else has failed.
 	return slices.ContainsFunc(f.signs, func(s *sign) bool {
 		inTime := d.At.After(s.At.Add(-s.Millis("stall")-lead)) && d.At.Before(s.last.Add(f.reach))
-		outlasts := d.reached.Sub(s.last) > 2*briefOutage
+		outlasts := d.reached.Sub(s.last) > 2*briefDowntime
 		mayBeAnEnd := s.node == d.node || s.node.id == d.peer || s.node.id >= noID || s.node.guessed
 		return inTime && !outlasts && mayBeAnEnd
 	})

@@ -64,8 +64,8 @@ func TestLongLife(t *testing.T) {
 	}
 }
 
-// TestOutagesMinutesApart has cuts and losses that follow each other, with the faults that were injected.
-func TestOutagesMinutesApart(t *testing.T) {
+// TestDowntimesMinutesApart has cuts and losses that follow each other, with the faults that were injected.
+func TestDowntimesMinutesApart(t *testing.T) {
 	c := wholeJournals(t, "two-sites", "pve1.log.gz", "pve2.log.gz", "pve3.log.gz", "pve4.log.gz")
 	r := read(t, c.files).Explain()
 

@@ -159,7 +159,7 @@ func (l *Logs) find() []*fault {
 func (l *Logs) findFaults() []*fault {
 	faults := l.proven(causes)
 	faults = append(faults, l.stops(faults)...)
-	faults = append(faults, l.outages(faults)...)
+	faults = append(faults, l.downtimes(faults)...)
 	faults = withoutSymptoms(faults)
 
 	sortFaults(faults)
@@ -223,7 +223,7 @@ func (l *Logs) proven(table []*cause) (out []*fault) {
 // continuesWith reports whether a sign belongs to the fault, and does not begin another one of the same cause.
 func (f *fault) continuesWith(s *sign) bool {
 	pause := s.At.Sub(f.to)
-	if f.momentary && pause > briefOutage && s.node.endIn(f.to, s.At) != nil {
+	if f.momentary && pause > briefDowntime && s.node.endIn(f.to, s.At) != nil {
 		return false
 	}
 	if f.shutsDown && f.cameBack(s) {
@@ -393,9 +393,9 @@ func (l *Logs) stops(known []*fault) (out []*fault) {
 				f.cause = restart
 			case together >= 0:
 				f = out[together]
-				f.cause = commonOutage
+				f.cause = commonDowntime
 			case !e.Back.IsZero() && e.Back.Sub(e.At) > soon && !ailing:
-				f.cause = outage
+				f.cause = downtime
 			}
 			f.confidence = f.cause.confidence
 			f.addNode(n)

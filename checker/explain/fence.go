@@ -74,7 +74,7 @@ func (l *Logs) fencedAsMember(e *end) {
 	e.gone = plans[i].At
 
 	var left []uint32
-	for _, s := range l.signs(e.gone, e.At.Add(briefOutage), logs.NewMembership) {
+	for _, s := range l.signs(e.gone, e.At.Add(briefDowntime), logs.NewMembership) {
 		left = appendNew(left, s.IDs("left")...)
 	}
 	if e.node.id == 0 && len(left) == 1 && l.byID(left[0]) == nil {

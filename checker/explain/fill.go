@@ -142,7 +142,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		},
 		"lostContact": func() string {
 			kinds := slices.Concat(quorumLosses, []logs.Kind{logs.LinkDown, logs.NoLinks, logs.LeaveMissing})
-			lost := slices.ContainsFunc(l.signs(f.from.Add(-briefOutage), f.to.Add(f.reach), kinds...), func(s *sign) bool {
+			lost := slices.ContainsFunc(l.signs(f.from.Add(-briefDowntime), f.to.Add(f.reach), kinds...), func(s *sign) bool {
 				ofIt := func(id uint32) bool { return slices.Contains(f.ids, id) }
 				return f.concerns(s.node) || slices.ContainsFunc(slices.Concat(s.IDs("node"), s.IDs("failed")), ofIt)
 			})

@@ -60,7 +60,7 @@ func (l *Logs) endsByForce(s quorumGap) bool {
 
 	settled := s.sign.At
 	if s.sign.Kind == logs.CorosyncStart { // Its first ring follows, in which it is alone.
-		began, settled = s.sign.At.Add(1), s.sign.At.Add(briefOutage)
+		began, settled = s.sign.At.Add(1), s.sign.At.Add(briefDowntime)
 	}
 
 	gained := n.first(s.to.Add(-clockNoise), s.to.Add(clockNoise), logs.QuorumGained)

@@ -150,7 +150,7 @@ func (l *Logs) attributeSpells(faults []*fault) (rest []*fault) {
 // nameLost names the nodes that Pacemaker lost when a node lost quorum.
 func (l *Logs) nameLost(f *fault) {
 	var names []string
-	for _, s := range f.nodes[0].between(f.from.Add(-briefOutage), f.from.Add(briefOutage), logs.PeerState) {
+	for _, s := range f.nodes[0].between(f.from.Add(-briefDowntime), f.from.Add(briefDowntime), logs.PeerState) {
 		if name := shortName(s.Value("target")); s.Value("state") == peerLost && l.byName(name) == nil {
 			names = appendNew(names, name)
 			f.signs = append(f.signs, s)

@@ -182,7 +182,7 @@ func (l *Logs) addPrelude(m *migration, end *sign) {
 			m.target, m.lines = order.Value("node"), one(order)
 		}
 	}
-	for _, s := range end.node.between(end.At.Add(-briefOutage), end.At, remark) {
+	for _, s := range end.node.between(end.At.Add(-briefDowntime), end.At, remark) {
 		if s.row.programs == migrators {
 			m.lines = append(m.lines, s)
 		}

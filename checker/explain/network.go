@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// outages finds the losses of contact that no known fault explains, and makes faults of them.
-func (l *Logs) outages(known []*fault) (out []*fault) {
+// downtimes finds the losses of contact that no known fault explains, and makes faults of them.
+func (l *Logs) downtimes(known []*fault) (out []*fault) {
 	var all []down
 	for _, n := range l.nodes {
 		all = append(all, slices.DeleteFunc(slices.Clone(n.downs), func(d down) bool { return l.explainsDown(known, d) })...)
@@ -67,7 +67,7 @@ func episodes(all []down) (out []episode) {
 	return out
 }
 
-// continuesWith reports whether the next episode is more of the same fault. Short outages that follow each other are one
+// continuesWith reports whether the next episode is more of the same fault. Short downtimes that follow each other are one
 // fault. A long one stands alone, unless links were flapping just before or after it.
 func (e episode) continuesWith(next episode) bool {
 	if next.downs[0].At.Sub(e.end) >= quietPeriod {
@@ -76,7 +76,7 @@ func (e episode) continuesWith(next episode) bool {
 	if next.downs[0].At.Sub(e.end) > proxmox.ResetLatest && slices.ContainsFunc(next.downs, down.outlastsWatchdog) {
 		return false // What came before was over too long ago to have caused a reset.
 	}
-	if next.downs[0].At.Sub(e.end) > 2*briefOutage && (e.cleanCut() || next.cleanCut()) {
+	if next.downs[0].At.Sub(e.end) > 2*briefDowntime && (e.cleanCut() || next.cleanCut()) {
 		return false
 	}
 	if !e.lasted && !next.lasted {
@@ -89,7 +89,7 @@ func (e episode) continuesWith(next episode) bool {
 // down one by one.
 func (e episode) cleanCut() bool {
 	together := e.downs[len(e.downs)-1].At.Sub(e.downs[0].At) <= longerThanAMoment
-	long := slices.ContainsFunc(e.downs, func(d down) bool { return d.reached.IsZero() || d.reached.Sub(d.At) >= briefOutage })
+	long := slices.ContainsFunc(e.downs, func(d down) bool { return d.reached.IsZero() || d.reached.Sub(d.At) >= briefDowntime })
 	partial := slices.ContainsFunc(e.downs, func(d down) bool { return !d.whole })
 	return together && long && !partial && mostDowns(e.downs) == 1
 }
@@ -239,7 +239,7 @@ func (l *Logs) peerEnded(d down) bool {
 		return false
 	}
 	start := n.first(d.At, d.up, logs.CorosyncStart)
-	if start == nil || n.endIn(d.At, start.At) != nil || n.has(d.At.Add(-briefOutage), start.At, logs.CorosyncStops, logs.CorosyncStop) {
+	if start == nil || n.endIn(d.At, start.At) != nil || n.has(d.At.Add(-briefDowntime), start.At, logs.CorosyncStops, logs.CorosyncStop) {
 		return false
 	}
 
@@ -326,14 +326,14 @@ func (l *Logs) showsLoss(downs []down) Confidence {
 
 // resent reports whether a node asked for lost messages around the time of the losses.
 func (l *Logs) resent(downs []down) bool {
-	from, to := downs[0].At.Add(-briefOutage), downs[len(downs)-1].At.Add(briefOutage)
+	from, to := downs[0].At.Add(-briefDowntime), downs[len(downs)-1].At.Add(briefDowntime)
 	return slices.ContainsFunc(l.nodes, func(n *node) bool { return n.has(from, to, logs.Retransmit) })
 }
 
 // unanswered reports whether the Corosync at the other end of a link logged at that time, and did not lose the link.
 func (l *Logs) unanswered(d down, all []down) bool {
 	other := l.byID(d.peer)
-	if other == nil || !other.has(d.At.Add(-briefOutage), d.up.Add(briefOutage), logs.Retransmit, logs.TokenLate, logs.LinkDown) {
+	if other == nil || !other.has(d.At.Add(-briefDowntime), d.up.Add(briefDowntime), logs.Retransmit, logs.TokenLate, logs.LinkDown) {
 		return false
 	}
 	return !slices.ContainsFunc(all, func(o down) bool { return o.node == other && o.peer == d.node.id && o.link == d.link })
@@ -360,7 +360,7 @@ func (l *Logs) hadOtherLink(d down) bool {
 		return false
 	}
 
-	until := d.At.Add(briefOutage)
+	until := d.At.Add(briefDowntime)
 	if !d.up.IsZero() {
 		until = instants.Earlier(until, d.up.Add(-1))
 	}
@@ -453,7 +453,7 @@ func absenceOf(downs []down) *cause {
 		left := slices.ContainsFunc(d.node.between(d.At.Add(-longerThanAMoment), until), func(s *sign) bool {
 			return slices.Contains(s.IDs("left"), d.peer) || slices.Contains(s.IDs("failed"), d.peer) || slices.Contains(quorumLosses, s.Kind)
 		})
-		return left || d.up.Sub(d.At) >= briefOutage
+		return left || d.up.Sub(d.At) >= briefDowntime
 	}
 
 	if slices.ContainsFunc(downs, gone) {
@@ -494,7 +494,7 @@ func (l *Logs) packetLoss(downs []down, confidence Confidence) *fault {
 	return f
 }
 
-// soonAgain reports whether a link went down twice within minutes. Where lines are missing, outages that were hours apart
+// soonAgain reports whether a link went down twice within minutes. Where lines are missing, downtimes that were hours apart
 // can seem to follow each other.
 func soonAgain(downs []down) bool {
 	previous := map[downKey]time.Time{}

@@ -226,7 +226,7 @@ func (l *Logs) lookedFor() string {
 // opensLog reports whether the sign is one of a node that joins, and stands at the beginning of its log.
 func (s *sign) opensLog() bool {
 	joins := s.Kind == logs.NewMembership || s.Kind == logs.LinkUp || slices.Contains(quorumGains, s.Kind)
-	return joins && s.At.Sub(s.node.span.first) < briefOutage
+	return joins && s.At.Sub(s.node.span.first) < briefDowntime
 }
 
 func workedNormally(nodes []*node) string {

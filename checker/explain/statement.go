@@ -152,7 +152,7 @@ func (l *Logs) endLines(e end) []*sign {
 		}
 	case ByStop:
 		at := l.missed(e)
-		for _, s := range l.signs(at, at.Add(briefOutage), logs.LinkDown, logs.LeaveMissing) {
+		for _, s := range l.signs(at, at.Add(briefDowntime), logs.LinkDown, logs.LeaveMissing) {
 			if s.node != e.node && s.loses(e.node.id) {
 				lines = append(lines, s)
 			}

@@ -94,7 +94,7 @@ var ringNoise = []logs.Kind{logs.TokenLate, logs.TokenLost, logs.NewMembership, 
 func (l *Logs) strayOf(run []*sign) *fault {
 	main := slices.MaxFunc(run, func(a, b *sign) int { return cmp.Compare(a.telling(), b.telling()) })
 	f := newFault(unexplainedTrouble, main.At)
-	resent := l.signs(main.At.Add(-briefOutage), main.At.Add(briefOutage), logs.Retransmit)
+	resent := l.signs(main.At.Add(-briefDowntime), main.At.Add(briefDowntime), logs.Retransmit)
 	switch {
 	case main.Kind == logs.OutOfMemory:
 		f.cause = killedForMemory

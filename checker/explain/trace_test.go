@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// TestTracePingTimeout: an outage in a trace counts as lost contact once it has lasted for the ping timeout of its link.
+// TestTracePingTimeout: a downtime in a trace counts as lost contact once it has lasted for the ping timeout of its link.
 func TestTracePingTimeout(t *testing.T) {
 	const conf = `totem {
   version: 2
@@ -35,9 +35,9 @@ nodelist {
 }
 `
 	for _, c := range []struct {
-		keys   string
-		outage time.Duration
-		down   bool
+		keys     string
+		downtime time.Duration
+		down     bool
 	}{
 		{"", time.Second, false},
 		{"", 2 * time.Second, true},
@@ -52,7 +52,7 @@ nodelist {
 			Paths: map[trace.Path]*trace.Series{{From: 1, To: 2}: &series},
 		}
 		series.Append(100, trace.Sample{State: trace.Arrived})
-		series.Append(record.SlotOf(c.outage), trace.Sample{State: trace.Lost})
+		series.Append(record.SlotOf(c.downtime), trace.Sample{State: trace.Lost})
 		series.Append(100, trace.Sample{State: trace.Arrived})
 
 		var l explain.Logs
@@ -62,7 +62,7 @@ nodelist {
 		}
 		down := slices.ContainsFunc(l.Explain().Timeline, func(e explain.Event) bool { return e.Event == "links-down" })
 		if down != c.down {
-			t.Errorf("%q, outage of %v: lost contact is %v, want %v", c.keys, c.outage, down, c.down)
+			t.Errorf("%q, outage of %v: lost contact is %v, want %v", c.keys, c.downtime, down, c.down)
 		}
 	}
 }

@@ -103,7 +103,7 @@ func (l *Logs) culprit(f *fault) string {
 
 // whyAbsent says what can be behind the loss of a node that logged nothing, by how long it lasted.
 func (f *fault) whyAbsent() string {
-	switch brief := (f.healed || f.reconnected) && f.period().length() < briefOutage; {
+	switch brief := (f.healed || f.reconnected) && f.period().length() < briefDowntime; {
 	case brief && f.cause == unheard:
 		return "No node restarts that fast: the network failed for a moment, or that node stalled."
 	case brief:
@@ -114,7 +114,7 @@ func (f *fault) whyAbsent() string {
 
 // keptLinks returns the nodes outside a fault of the network whose Corosync logged during it and lost no link, and these lines.
 func (l *Logs) keptLinks(f *fault) (nodes []*node, lines []*sign) {
-	from, to := f.from.Add(-briefOutage), f.to.Add(briefOutage)
+	from, to := f.from.Add(-briefDowntime), f.to.Add(briefDowntime)
 	for _, n := range l.nodes {
 		logged := n.between(from, to, logs.TokenLate, logs.TokenLost, logs.Retransmit)
 		covers := n.span.first.Before(f.from.Add(longerThanAMoment+time.Second)) && len(logged) > 0
@@ -142,7 +142,7 @@ func (l *Logs) absenceReasons(f *fault) []statement {
 		to = e.At
 	}
 	spoke := slices.ContainsFunc(n.between(f.from.Add(-clockNoise), to), func(s *sign) bool { return s.daemon() == logs.Corosync })
-	if n.daemons[logs.Corosync] && !spoke && n.lastBefore(to).After(from.Add(briefOutage)) {
+	if n.daemons[logs.Corosync] && !spoke && n.lastBefore(to).After(from.Add(briefDowntime)) {
 		out = append(out, f.say(f.signs, "Other programs on %s went on logging, but its Corosync logged nothing. "+
 			"A Corosync that is cut off logs its lost links, so this one probably hung.", n.name)...)
 	}

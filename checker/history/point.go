@@ -42,7 +42,7 @@ type Point struct {
 	TokenLosses uint64          `json:"token_losses,omitempty"` // reported by Corosync
 	Quorum      checker.Tri     `json:"quorum,omitempty"`       // no: this node was without quorum for some of the time
 
-	// HasPeriods is false for a point of a release before 0.8. Only its counters show its loss, and they include outages.
+	// HasPeriods is false for a point of a release before 0.8. Only its counters show its loss, and they include downtimes.
 	HasPeriods bool `json:"has_periods,omitempty"`
 
 	trips stats.Histogram

@@ -21,7 +21,7 @@ type Period struct {
 	// To is the last sign of the fault so far. It is zero if the fault shows only in its effects.
 	To time.Time `json:"to,omitzero"`
 
-	// Loss counts the packets in that time, outside of outages. LossBefore is the share that the same paths lost before it.
+	// Loss counts the packets in that time, outside of downtimes. LossBefore is the share that the same paths lost before it.
 	Loss       period.Count `json:"loss,omitzero"`
 	LossBefore float64      `json:"loss_before,omitempty"`
 

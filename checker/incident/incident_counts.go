@@ -10,7 +10,7 @@ import (
 // counts has the keys of the JSON form that follow from the Verdict. docs/report-schema.md explains them.
 type counts struct {
 	Recurrence episodes `json:"recurrence,omitzero"`
-	Outages    episodes `json:"outages,omitzero"`
+	Downtimes  episodes `json:"outages,omitzero"`
 	Flaps      struct {
 		Count int       `json:"count"`
 		Last  time.Time `json:"last"`
@@ -43,7 +43,7 @@ func (i *Incident) counts() (all counts) {
 	case i.Cause == Flows:
 		all.Flaps.Count, all.Flaps.Last = v.Seen.Count, v.Seen.Last
 	case v.Kind == policy.Cut && i.onPaths() && i.Place.Link != AllLinks:
-		all.Outages = counted
+		all.Downtimes = counted
 	}
 
 	return all

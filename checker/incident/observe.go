@@ -33,12 +33,12 @@ type badPath struct {
 
 	longest time.Duration // of the gaps in its symptoms
 
-	first    time.Time     // since when it has been bad, with breaks of less than badFor
-	last     time.Time     // of its newest symptom
-	warned   time.Time     // when it was last bad enough for a warning
-	standing time.Time     // since when it has been so without a break
-	settles  time.Duration // the shortest Symptom.settles of its symptoms
-	seen     []Symptom     // in this Step
+	first   time.Time     // since when it has been bad, with breaks of less than badFor
+	last    time.Time     // of its newest symptom
+	warned  time.Time     // when it was last bad enough for a warning
+	steady  time.Time     // since when it has been so without a break
+	settles time.Duration // the shortest Symptom.settles of its symptoms
+	seen    []Symptom     // in this Step
 }
 
 // A silence or a warning counts as continuous if its breaks are shorter than breakFor.
@@ -194,7 +194,7 @@ func (b *badPath) see(now time.Time, x Symptom) {
 	}
 
 	if now.Sub(b.warned) > breakFor {
-		b.standing = now
+		b.steady = now
 		b.settles = x.settles()
 	}
 	b.warned = now

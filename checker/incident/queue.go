@@ -115,7 +115,7 @@ func (i *Incident) weighQueue(now time.Time, x Symptom, b *badPath) {
 	const showsFor = 13 * time.Second
 
 	ofQueue := i.Cause == Delay && i.Queue.Longest > 0 && !i.delayedAt.IsZero()
-	keepsLosing := x.Cause == Loss && policy.RoundTrips(x.Loss) >= policy.LossInTenSeconds && b.warned.Sub(b.standing) >= badFor
+	keepsLosing := x.Cause == Loss && policy.RoundTrips(x.Loss) >= policy.LossInTenSeconds && b.warned.Sub(b.steady) >= badFor
 
 	if ofQueue && keepsLosing && now.Sub(i.delayedAt) >= showsFor {
 		i.Evidence = map[Cause]format.Seconds{Loss: format.Seconds(time.Second)}

@@ -89,7 +89,7 @@ func (s *State) confirmed(e *Evidence, f fault) []Path {
 		}
 
 		age := e.Now.Sub(b.first)
-		lasting := e.Now.Sub(b.warned) < breakFor && (f.kind == impaired || b.warned.Sub(b.standing) >= standFor)
+		lasting := e.Now.Sub(b.warned) < breakFor && (f.kind == impaired || b.warned.Sub(b.steady) >= standFor)
 		if (lasting && age >= wait) || (costly && age >= settleFor) {
 			paths = append(paths, b.Path)
 		}

@@ -73,14 +73,14 @@ func unsafeSituations() []situation {
 			s.node("b1").left, s.node("b2").left = true, true // The ring has yet to take them back.
 			s.stride(2 * time.Second)
 		}},
-		{checker.DiagnosisOutage, checker.NotSafe, checker.ReasonLost, incident.ActionReviveCorosync, "Corosync is not running on b1", func(s *scene) {
+		{checker.DiagnosisCorosyncGone, checker.NotSafe, checker.ReasonLost, incident.ActionReviveCorosync, "Corosync is not running on b1", func(s *scene) {
 			s.node("b1").noCorosync = true
 			s.setKnet(false, "b1")
 			s.stride(7 * time.Second)
 			s.node("b1").left = true
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisOutage, checker.NotSafe, checker.ReasonLost, incident.ActionReviveCorosync, "Corosync does not answer on b1", func(s *scene) {
+		{checker.DiagnosisCorosyncGone, checker.NotSafe, checker.ReasonLost, incident.ActionReviveCorosync, "Corosync does not answer on b1", func(s *scene) {
 			s.node("b1").noCorosync, s.node("b1").hangs = true, true
 			s.setKnet(false, "b1")
 			s.stride(7 * time.Second)

@@ -23,7 +23,7 @@ func (s *scene) deadNode(name string, d time.Duration) {
 	s.run(d)
 }
 
-// TestBlipBesideDeadNode checks that a short outage of one node, while another has been dead for a long time, is a separate incident and no
+// TestBlipBesideDeadNode checks that a short downtime of one node, while another has been dead for a long time, is a separate incident and no
 // more than a warning.
 func TestBlipBesideDeadNode(t *testing.T) {
 	tier.Long(t)
@@ -86,7 +86,7 @@ func TestCutUnderStalls(t *testing.T) {
 	s.run(30 * time.Second)
 	s.edit = func(in *checker.Input) {
 		for i := range in.Paths {
-			in.Paths[i].Summary.Outage.HostPaused = true
+			in.Paths[i].Summary.Downtime.HostPaused = true
 		}
 	}
 	cut := s.now
@@ -114,7 +114,7 @@ func TestReloadInCut(t *testing.T) {
 			if sum := &in.Paths[i].Summary; sum.Unanswered > 0 {
 				sum.EverHeard, sum.Total.Received, sum.LastHeard = false, 0, time.Time{}
 				sum.Unanswered = int((s.now - reload) / interval)
-				sum.Outage.Since = in.Now.Add(-(s.now - reload))
+				sum.Downtime.Since = in.Now.Add(-(s.now - reload))
 			}
 		}
 	}

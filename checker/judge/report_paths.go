@@ -49,7 +49,7 @@ func buildPath(out *checker.Path, f *facts.Facts, p *facts.Path) {
 		out.Gap = checker.Seconds(p.Gap)
 		out.GapShare = format.Ratio(p.Gap, f.Token)
 		out.GapDirection = p.Direction
-		out.Outage = p.Since
+		out.Downtime = p.Since
 	}
 	if p.Out && obs.Err == "" {
 		out.GapForward = checker.Seconds(s.Forward.Gap)

@@ -147,7 +147,7 @@ func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incide
 		return s.forCountdown()
 	case checker.DiagnosisRepaired:
 		return incident.Instruction{Action: incident.ActionAwaitRing}
-	case checker.DiagnosisOutage, checker.DiagnosisSplit, checker.DiagnosisCutComing:
+	case checker.DiagnosisCorosyncGone, checker.DiagnosisSplit, checker.DiagnosisCutComing:
 		return s.forMissingNodes(asked)
 
 	case checker.DiagnosisGuestsDown:

@@ -83,7 +83,7 @@ func nonsense(rng *rand.Rand, in checker.Input, now time.Time) checker.Input {
 		p.Node, p.Interval = rng.Uint32N(8), time.Duration(rng.IntN(3))*interval
 		p.Refused = when()
 		p.Summary = stats.Summary{
-			EverHeard: coin(), Unanswered: rng.IntN(40) - 5, Outage: stats.Outage{Since: when(), HostPaused: coin()},
+			EverHeard: coin(), Unanswered: rng.IntN(40) - 5, Downtime: stats.Downtime{Since: when(), HostPaused: coin()},
 			Windows: windows(rng.Uint64N(2000), rng.Uint64N(500)),
 		}
 		if rng.IntN(8) == 0 {

@@ -248,7 +248,7 @@ func hostRules() []ruleTest {
 		{name: "an outage that this host slept through", edit: func(in *checker.Input, _ time.Duration) {
 			for i := range in.Paths {
 				in.Paths[i].Summary.Unanswered = 30
-				in.Paths[i].Summary.Outage = stats.Outage{Since: in.Now.Add(-1500 * time.Millisecond), For: 1500 * time.Millisecond, HostPaused: true}
+				in.Paths[i].Summary.Downtime = stats.Downtime{Since: in.Now.Add(-1500 * time.Millisecond), For: 1500 * time.Millisecond, HostPaused: true}
 			}
 		}, want: []string{"host-pause:a1 info", "!path-gap:b1/link0", "!incident 1"}, worst: checker.Info},
 		{name: "a peer stalled", setup: func(s *scene) { s.node("b1").pause = 900 * time.Millisecond }, want: []string{"peer-pause:b1 info"}, worst: checker.Info},

@@ -245,7 +245,7 @@ func (s *scene) observe() []checker.Observation {
 			first := (from-phase+interval-1)/interval*interval + phase
 			if overdue := s.now - rtt - slack - first; overdue >= 0 {
 				sum.Unanswered = int(overdue/interval) + 1
-				sum.Outage = stats.Outage{Since: s.start.Add(first), For: s.now - first}
+				sum.Downtime = stats.Downtime{Since: s.start.Add(first), For: s.now - first}
 				sum.LastHeard = s.start.Add(from)
 			}
 			sum.Forward = stats.Direction{Gap: s.now - from, Known: l.backwardAlive}

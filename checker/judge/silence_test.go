@@ -57,7 +57,7 @@ func (s *scene) stays(key string, severity checker.Severity, d time.Duration) {
 	}
 }
 
-// TestReplyInBlackout checks that an outage continues, with its age, if single probes get through a blackout.
+// TestReplyInBlackout checks that a downtime continues, with its age, if single probes get through a blackout.
 func TestReplyInBlackout(t *testing.T) {
 	s := newScene(t, t125, 1, stretched...)
 	s.run(30 * time.Second)
@@ -80,7 +80,7 @@ func TestReplyInBlackout(t *testing.T) {
 	}
 }
 
-// TestExcusedStallInBlackout checks that a stall of this host during a blackout does not end the outage, although the statistics of the
+// TestExcusedStallInBlackout checks that a stall of this host during a blackout does not end the downtime, although the statistics of the
 // probes then begin a new one.
 func TestExcusedStallInBlackout(t *testing.T) {
 	s := newScene(t, t125, 1, stretched...)
@@ -90,8 +90,8 @@ func TestExcusedStallInBlackout(t *testing.T) {
 	s.edit = func(in *checker.Input) {
 		for i := range in.Paths {
 			if sum := &in.Paths[i].Summary; sum.Unanswered > 0 {
-				sum.Unanswered, sum.Outage.HostPaused = 3, true
-				sum.Outage.Since, sum.Outage.For = in.Now.Add(-150*time.Millisecond), 150*time.Millisecond
+				sum.Unanswered, sum.Downtime.HostPaused = 3, true
+				sum.Downtime.Since, sum.Downtime.For = in.Now.Add(-150*time.Millisecond), 150*time.Millisecond
 			}
 		}
 	}
@@ -189,7 +189,7 @@ func TestSplitThenStale(t *testing.T) {
 	s.cutSite()
 	s.run(9 * time.Second)
 	for _, l := range s.linesTo("b1 b2", nil) {
-		l.flash = s.now + 400*time.Millisecond // a new outage begins, without these members
+		l.flash = s.now + 400*time.Millisecond // a new downtime begins, without these members
 	}
 	s.run(time.Second)
 	s.edit = func(in *checker.Input) { in.Status.Stale = true }
@@ -288,12 +288,12 @@ func (s *scene) restart() {
 	}
 }
 
-// TestRestartDuringOutage: the time without an agent is part of an outage only if the paths are still silent afterwards. On a path that loses packets, the old
+// TestRestartDuringDowntime: the time without an agent is part of a downtime only if the paths are still silent afterwards. On a path that loses packets, the old
 // agent may have ended while some answers in a row were missing.
-func TestRestartDuringOutage(t *testing.T) {
+func TestRestartDuringDowntime(t *testing.T) {
 	for _, lasts := range []bool{false, true} {
 		s := newScene(t, t125, 1, stretched...)
-		s.knetOff, s.in.Status = true, corosync.Status{Daemon: corosync.DaemonNone} // hosts without Corosync: only probes show the outage
+		s.knetOff, s.in.Status = true, corosync.Status{Daemon: corosync.DaemonNone} // hosts without Corosync: only probes show the downtime
 		s.run(10 * time.Second)
 		s.cutSite()
 		s.run(300 * time.Millisecond)
@@ -334,7 +334,7 @@ func TestBlind(t *testing.T) {
 					p.Err, p.Blind = "the port is in use", true
 				}
 				out := s.now - began
-				p.Summary = stats.Summary{Unanswered: int(out / interval), Outage: stats.Outage{Since: s.start.Add(began), For: out}, Windows: windows(20, 0)}
+				p.Summary = stats.Summary{Unanswered: int(out / interval), Downtime: stats.Downtime{Since: s.start.Add(began), For: out}, Windows: windows(20, 0)}
 				for k := range p.Summary.Windows {
 					p.Summary.Windows[k].WorstGap = out
 				}

@@ -33,8 +33,8 @@ func TestFlicker(t *testing.T) {
 	}
 }
 
-// TestStallInOutage checks that a cut stays critical while this host stalls for a moment.
-func TestStallInOutage(t *testing.T) {
+// TestStallInDowntime checks that a cut stays critical while this host stalls for a moment.
+func TestStallInDowntime(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	s.run(30 * time.Second)
 	s.cutSite()
@@ -42,7 +42,7 @@ func TestStallInOutage(t *testing.T) {
 	since := s.now
 	s.edit = func(in *checker.Input) {
 		for i := range in.Paths {
-			o := &in.Paths[i].Summary.Outage
+			o := &in.Paths[i].Summary.Downtime
 			o.HostPaused = in.Paths[i].Summary.Unanswered > 0
 			o.Since = o.Since.Add(30 * time.Microsecond) // the kernel's timestamp has corrected when that probe was sent
 		}
@@ -54,7 +54,7 @@ func TestStallInOutage(t *testing.T) {
 }
 
 // TestBackOff checks that knet does not count as a proof of life during back-off. It has just taken the link down, and so detects the next
-// outage ten times more slowly.
+// downtime ten times more slowly.
 func TestBackOff(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	s.run(30 * time.Second)
@@ -154,7 +154,7 @@ func TestStallAtHeal(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	s.in.CutAfter = time.Second
 	s.run(10 * time.Second)
-	s.cutSite() // an earlier outage, long over
+	s.cutSite() // an earlier downtime, long over
 	s.run(300 * time.Millisecond)
 	s.healSite()
 	s.run(30 * time.Second)
@@ -164,7 +164,7 @@ func TestStallAtHeal(t *testing.T) {
 	s.edit = func(in *checker.Input) {
 		for i := range in.Paths {
 			in.Paths[i].Summary.Unanswered = 3
-			in.Paths[i].Summary.Outage = stats.Outage{Since: in.Now.Add(-150 * time.Millisecond), For: 150 * time.Millisecond, HostPaused: true}
+			in.Paths[i].Summary.Downtime = stats.Downtime{Since: in.Now.Add(-150 * time.Millisecond), For: 150 * time.Millisecond, HostPaused: true}
 		}
 	}
 	s.run(100 * time.Millisecond)
@@ -179,8 +179,8 @@ func TestStallAtHeal(t *testing.T) {
 	}
 }
 
-// TestBlipInOutage checks that a short outage within this host's own site does not rename a cut of the other site.
-func TestBlipInOutage(t *testing.T) {
+// TestBlipInDowntime checks that a short downtime within this host's own site does not rename a cut of the other site.
+func TestBlipInDowntime(t *testing.T) {
 	s := newScene(t, 3375*time.Millisecond, 1, stretched...)
 	s.run(30 * time.Second)
 	s.cutSite()

@@ -25,7 +25,7 @@ func (s *situation) diagnose() checker.Diagnosis {
 	case s.unsafe != "" && s.onlyWaits():
 		return checker.DiagnosisRepaired
 	case s.departure != nil:
-		return checker.DiagnosisOutage
+		return checker.DiagnosisCorosyncGone
 	case s.own != nil && !hasSides(f):
 		return checker.DiagnosisOwnCountdown
 	case hasSides(f) && facts.SideDecided(f):

@@ -31,7 +31,7 @@ func (s *situation) headline(d checker.Diagnosis) facts.Headline {
 		return conditionHeadline(describe.LastLinkCondition(f, s.report.Incidents))
 	case checker.DiagnosisRepaired:
 		return s.repairedHeadline()
-	case checker.DiagnosisOutage:
+	case checker.DiagnosisCorosyncGone:
 		return s.summing(departureClauses(f, s.departure, s.report.Incidents))
 	case checker.DiagnosisSplit, checker.DiagnosisCutComing:
 		return s.summing(sidesClauses(f, s.dividing))

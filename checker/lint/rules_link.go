@@ -30,11 +30,11 @@ var linkRules = []Rule{
 			}
 			const unit = 10 * time.Millisecond
 			link, t := c.Config.Links[0], c.Config.Timeouts()
-			if safe := t.SafeGap(link.Params.Timeouts(t.Token), 0); safe > t.SafeOutage() {
+			if safe := t.SafeGap(link.Params.Timeouts(t.Token), 0); safe > t.SafeDowntime() {
 				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may lose the token", link.Number, safe.Round(unit))
 			} else {
 				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will",
-					link.Number, t.SafeOutage().Round(unit), t.FatalOutage().Round(unit))
+					link.Number, t.SafeDowntime().Round(unit), t.FatalDowntime().Round(unit))
 			}
 			if c.Armed {
 				c.detail("HA is armed: nodes without quorum will be fenced")

@@ -35,11 +35,11 @@ type Course struct {
 	Past    []Period
 	Present Period
 
-	// Outages are the periods that are Down, the oldest first. IsDown is true if the last one has not ended.
-	Outages []Period
-	IsDown  bool
+	// Downtimes are the periods that are Down, the oldest first. IsDown is true if the last one has not ended.
+	Downtimes []Period
+	IsDown    bool
 
-	// LastLost is when a packet was last lost outside of an outage.
+	// LastLost is when a packet was last lost outside of a downtime.
 	LastLost time.Time
 }
 
@@ -52,7 +52,7 @@ func (c *Course) DownFor() time.Duration {
 		return 0
 	}
 
-	return c.Outages[len(c.Outages)-1].Length()
+	return c.Downtimes[len(c.Downtimes)-1].Length()
 }
 
 // Losses yields one period for each loss that the path has had, from its Since on. The newest is first.
@@ -71,7 +71,7 @@ func (c *Course) Losses(yield func(Period) bool) {
 
 // Between returns the periods that reach into a time and are not Sound, in the order of their beginnings.
 func (c *Course) Between(from, to time.Time) []Period {
-	all := slices.DeleteFunc(slices.Concat(c.Periods(), c.Outages), func(p Period) bool {
+	all := slices.DeleteFunc(slices.Concat(c.Periods(), c.Downtimes), func(p Period) bool {
 		return p.Condition == Sound || !p.To.After(from) || !p.From.Before(to)
 	})
 	slices.SortStableFunc(all, func(a, b Period) int { return a.From.Compare(b.From) })

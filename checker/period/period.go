@@ -6,7 +6,7 @@
 //	account.Lines                         // the paths that do the same, with one figure
 //
 // A period ends when the loss or the round trips have changed by more than chance explains (change.go). A time without probes
-// neither ends a period nor begins one. An outage does not count as loss: it is a period of its own, which lies within the one that it
+// neither ends a period nor begins one. A downtime does not count as loss: it is a period of its own, which lies within the one that it
 // interrupts (read.go). DESIGN.md has the limits and the measurements.
 package period
 
@@ -57,7 +57,7 @@ type Period struct {
 	// Since is when the loss last changed. It is before From if only the round trips have changed since then.
 	Since time.Time `json:"since"`
 
-	// Out and Back count the packets since then, outside of outages. Out leads from the A of the path to its B.
+	// Out and Back count the packets since then, outside of downtimes. Out leads from the A of the path to its B.
 	Out  Packets `json:"out"`
 	Back Packets `json:"back"`
 

@@ -34,7 +34,7 @@ func (r rate) want(t *testing.T, what string, least float64) {
 	}
 }
 
-// A loss of a minute follows a sound time, a lighter loss or a heavier one. It may come with jitter, an outage and a time without probes.
+// A loss of a minute follows a sound time, a lighter loss or a heavier one. It may come with jitter, a downtime and a time without probes.
 func TestGeneratedLosses(t *testing.T) {
 	var figure, begin, direction, repaired rate
 	for _, seed := range tier.NewSeries(t, 300, 300, 5000) {

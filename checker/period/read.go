@@ -8,13 +8,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// This file counts the packets of a path, and tells its outages from its loss.
+// This file counts the packets of a path, and tells its downtimes from its loss.
 
 // way is one direction of a path.
 type way struct {
 	series *trace.Series // It is nil if the record lacks that direction.
 	run    run           // It is zero unless the newest packets were lost.
-	long   [2]int        // The last two runs of leastOutage packets or more ended at these slots, the older one first.
+	long   [2]int        // The last two runs of leastDowntime packets or more ended at these slots, the older one first.
 }
 
 // A run is lost packets in a row. It may include slots without a probe.
@@ -24,9 +24,9 @@ type run struct {
 }
 
 const (
-	// A run of leastOutage packets is an outage, unless the loss of its path makes one that long with more than rareRun.
-	leastOutage = 4
-	rareRun     = 1e-6
+	// A run of leastDowntime packets is a downtime, unless the loss of its path makes one that long with more than rareRun.
+	leastDowntime = 4
+	rareRun       = 1e-6
 
 	// The third such run within oftenWithin is loss, too, if it is shorter than longestOften.
 	oftenWithin  = 8 * time.Second
@@ -35,7 +35,7 @@ const (
 	// No loss explains a run of longestByChance.
 	longestByChance = 2 * time.Second
 
-	// A short run before a time of longestHole without probes may be the beginning of an outage, and does not count.
+	// A short run before a time of longestHole without probes may be the beginning of a downtime, and does not count.
 	longestHole = 5 * time.Second
 )
 
@@ -80,7 +80,7 @@ func (k *track) read(until int) int {
 		b.typical, b.high = b.timed*levelOf(trips/time.Duration(b.timed)), b.timed*levelOf(slowest)
 	}
 
-	if len(k.blocks) > 0 || b.arrived() > 0 || k.outage.Condition == Down {
+	if len(k.blocks) > 0 || b.arrived() > 0 || k.downtime.Condition == Down {
 		k.append(b)
 		k.clumps.add(int(b.events()))
 	}
@@ -102,7 +102,7 @@ func (k *track) count(b *block, direction int, state trace.State, end int) {
 			r.from = k.next
 		}
 		r.until, r.lost = end, r.lost+end-k.next
-		k.followOutage(direction, end-k.next)
+		k.followDowntime(direction, end-k.next)
 	case trace.Unknown:
 		if !r.down && end-r.until > k.clock.slots(longestHole) {
 			*r = run{}
@@ -110,17 +110,17 @@ func (k *track) count(b *block, direction int, state trace.State, end int) {
 	}
 }
 
-// followOutage adds the newest lost packets of a direction to the outage of the path, if its run is one.
-func (k *track) followOutage(direction, newest int) {
+// followDowntime adds the newest lost packets of a direction to the downtime of the path, if its run is one.
+func (k *track) followDowntime(direction, newest int) {
 	r := &k.ways[direction].run
 	if !r.down {
-		if r.down = k.isOutage(&k.ways[direction]); !r.down {
+		if r.down = k.isDowntime(&k.ways[direction]); !r.down {
 			return
 		}
 		newest = r.lost
 	}
 
-	o, from := &k.outage, k.clock.timeOf(r.from)
+	o, from := &k.downtime, k.clock.timeOf(r.from)
 	if o.Condition != Down || from.Before(o.From) {
 		o.Condition, o.From, o.Since = Down, from, from
 	}
@@ -130,12 +130,12 @@ func (k *track) followOutage(direction, newest int) {
 	packets.Lost, packets.Sent = packets.Lost+uint64(newest), packets.Sent+uint64(newest)
 }
 
-// isOutage reports whether the present run of a direction is longer than the loss of its path explains.
-func (k *track) isOutage(w *way) bool {
+// isDowntime reports whether the present run of a direction is longer than the loss of its path explains.
+func (k *track) isDowntime(w *way) bool {
 	const leastRate = 0.009 // Even a sound path may have just begun to lose packets.
 
 	switch length := w.run.until - w.run.from; {
-	case w.run.lost < leastOutage:
+	case w.run.lost < leastDowntime:
 		return false
 	case length >= k.clock.slots(longestByChance):
 		return true
@@ -149,11 +149,11 @@ func (k *track) isOutage(w *way) bool {
 	return math.Pow(max(all.rate(), leastRate), float64(w.run.lost-1)) < rareRun
 }
 
-// endRun counts the run of a direction as loss, or ends its outage.
+// endRun counts the run of a direction as loss, or ends its downtime.
 func (k *track) endRun(b *block, direction int) {
 	w := &k.ways[direction]
 	r := w.run
-	if w.run, k.changed = (run{}), true; r.lost >= leastOutage {
+	if w.run, k.changed = (run{}), true; r.lost >= leastDowntime {
 		w.long = [2]int{w.long[1], r.until}
 	}
 
@@ -164,7 +164,7 @@ func (k *track) endRun(b *block, direction int) {
 		b.runs[direction]++
 		k.LastLost = instants.Later(k.LastLost, k.clock.timeOf(r.until))
 	case !k.ways[1-direction].run.down:
-		k.Outages, k.outage = k.withNewest(k.Outages, k.outage), Period{}
+		k.Downtimes, k.downtime = k.withNewest(k.Downtimes, k.downtime), Period{}
 	}
 }
 

@@ -36,7 +36,7 @@ type track struct {
 	// usual are the round trips of the fastest period since the last one that has lasted for policy.BecomesUsual.
 	usual Trips
 
-	outage Period // It is zero unless the path is down.
+	downtime Period // It is zero unless the path is down.
 
 	published *Course
 	changed   bool
@@ -44,7 +44,7 @@ type track struct {
 
 // A tally counts the packets of some time. It has fractions, so that a part of a block can be estimated.
 type tally struct {
-	sent, lost, runs [2]float64 // by direction, outside of outages. A run is lost packets in a row.
+	sent, lost, runs [2]float64 // by direction, outside of downtimes. A run is lost packets in a row.
 
 	// timed counts the round trips. The others add up the levels of the mean and of the slowest one of each step.
 	timed, typical, high float64
@@ -222,9 +222,9 @@ func (k *track) publish() *Course {
 
 	c := k.Course
 	c.Present = k.period(&k.sum, k.blocks[0].from, k.next)
-	c.Past, c.Outages = slices.Clip(c.Past), slices.Clip(c.Outages)
-	if c.IsDown = k.outage.Condition == Down; c.IsDown {
-		c.Outages = append(c.Outages, k.outage)
+	c.Past, c.Downtimes = slices.Clip(c.Past), slices.Clip(c.Downtimes)
+	if c.IsDown = k.downtime.Condition == Down; c.IsDown {
+		c.Downtimes = append(c.Downtimes, k.downtime)
 	}
 	k.published, k.changed = &c, false
 

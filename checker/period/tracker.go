@@ -55,7 +55,7 @@ const (
 	// A sound path without a lost packet gets a new Course after this time.
 	refreshEvery = 10 * time.Second
 
-	// All paths together keep about allPeriods past periods, and as many outages.
+	// All paths together keep about allPeriods past periods, and as many downtimes.
 	allPeriods                = 8192
 	leastPeriods, mostPeriods = 16, 400
 )

@@ -11,16 +11,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
-// outages returns the shared storages that guests may lose in an action, the worst first. Ceph has a line of its own.
-func (s *State) outages(action whatif.Action) []placement.Outage {
+// storage losses returns the shared storages that guests may lose in an action, the worst first. Ceph has a line of its own.
+func (s *State) storageLosses(action whatif.Action) []placement.StorageLoss {
 	c, stopping := s.placement(), s.stoppingMembers(action)
 	if c == nil || len(action.Stop) == 0 || len(stopping) == 0 && action.Site == "" {
 		return nil
 	}
 
-	all := c.Outages(placement.Loss{Nodes: stopping, Site: action.Site})
+	all := c.StorageLosses(placement.Loss{Nodes: stopping, Site: action.Site})
 
-	return slices.DeleteFunc(all, func(o placement.Outage) bool { return o.Obstacle.Reason == placement.CephData })
+	return slices.DeleteFunc(all, func(o placement.StorageLoss) bool { return o.Obstacle.Reason == placement.CephData })
 }
 
 // checkStorages says which storages stop in an action, and of which that is unknown.
@@ -28,13 +28,13 @@ func (s *State) checkStorages(action whatif.Action) []Check {
 	var sentences, unplaced []string
 	mark := Note
 
-	for _, o := range s.outages(action) {
+	for _, o := range s.storageLosses(action) {
 		if o.Harm == placement.Unchecked {
 			unplaced = append(unplaced, o.Obstacle.Name)
 			continue
 		}
 
-		sentences = append(sentences, outageSentences(o))
+		sentences = append(sentences, storageLossSentences(o))
 		if len(o.Staying) > 0 || !s.IgnoreGuests {
 			mark = Condition
 		}
@@ -52,8 +52,8 @@ func (s *State) checkStorages(action whatif.Action) []Check {
 	return checks
 }
 
-// outageSentences says why a storage stops, and who needs it.
-func outageSentences(o placement.Outage) string {
+// storageLossSentences says why a storage stops, and who needs it.
+func storageLossSentences(o placement.StorageLoss) string {
 	users := slices.Concat(o.Staying, o.Leaving)
 	named := guests{count: len(users), names: users}
 	need := format.Plural(len(users), "has its disks", "have their disks")
@@ -72,7 +72,7 @@ func outageSentences(o placement.Outage) string {
 // hangsGuests returns the reason for a no if guests of the nodes that stay lose a storage, and otherwise "". A server
 // that is a guest counts even if HA would restart it.
 func (s *State) hangsGuests(action whatif.Action) string {
-	for _, o := range s.outages(action) {
+	for _, o := range s.storageLosses(action) {
 		stops := o.Harm == placement.Fails || o.Harm == placement.MayFail && o.Server != ""
 		if stops && len(o.Staying) > 0 {
 			return fmt.Sprintf("Storage %s would stop too, and %s on other nodes would hang.", o.Obstacle.Name, format.Count(len(o.Staying), "guest"))

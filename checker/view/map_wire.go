@@ -151,10 +151,10 @@ func (s *linkStates) bundle(pairs []pair, l int) Wire {
 		w.is(Unknown, "unknown")
 	case len(by[down]) == known:
 		w.is(Critical, "down")
-		s.describeOutage(&w, by[down], l)
+		s.describeDowntime(&w, by[down], l)
 	case len(by[down]) > 0:
 		w.is(Warning, "partly down")
-		s.describeOutage(&w, by[down], l)
+		s.describeDowntime(&w, by[down], l)
 		w.Extent = s.part(by[down], known)
 	case len(by[failing]) > 0:
 		w.Mark = Warning
@@ -232,8 +232,8 @@ func (s *linkStates) longestSilence(pairs []pair, l int) (longest time.Duration)
 	return longest
 }
 
-// describeOutage notes how long paths have been down, and their direction if only one is.
-func (s *linkStates) describeOutage(w *Wire, pairs []pair, l int) {
+// describeDowntime notes how long paths have been down, and their direction if only one is.
+func (s *linkStates) describeDowntime(w *Wire, pairs []pair, l int) {
 	var directions [2]bool
 	oneWay := true
 

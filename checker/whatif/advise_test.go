@@ -83,7 +83,7 @@ func TestNothingToChange(t *testing.T) {
 		"cut off for 40 s, now and then":   {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(10*time.Minute, 40*time.Second)},
 		"nothing got through for 5 s once": {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(11*time.Minute, 5*time.Second)},
 	} {
-		if r := w.advise(t); r.Answer != Good || len(r.Proposals) > 0 || (w.burst != nil) != (len(r.Record.Outages) > 0) {
+		if r := w.advise(t); r.Answer != Good || len(r.Proposals) > 0 || (w.burst != nil) != (len(r.Record.Downtimes) > 0) {
 			t.Errorf("%s: %v", name, r)
 		}
 	}

@@ -54,8 +54,8 @@ type Input struct {
 	// Recommend asks for the Tolerance of each setting, and for timers that raise it.
 	Recommend bool
 
-	// WithoutOutages leaves out the stalls that last longer than the token, as Propose always does.
-	WithoutOutages bool
+	// WithoutDowntimes leaves out the stalls that last longer than the token, as Propose always does.
+	WithoutDowntimes bool
 
 	// Checkpoint is called between short pieces of the work on Failures and on the death of a link. If it returns an
 	// error, Judge ends with that. It may be nil.
@@ -300,8 +300,8 @@ func (j *judge) read(r *Report) (err error) {
 		}
 		r.Notes = append(r.Notes, "not in the record, so all of their packets count as delivered: "+strings.Join(absent, ", "))
 	}
-	if j.Propose || j.WithoutOutages {
-		j.record = j.record.withoutOutages()
+	if j.Propose || j.WithoutDowntimes {
+		j.record = j.record.withoutDowntimes()
 		r.Record = &j.record.Record
 	}
 	if !j.Propose {

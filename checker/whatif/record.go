@@ -16,24 +16,24 @@ import (
 
 // Record summarizes the trace of a cluster's network. All instants in a Report are seconds since Start.
 type Record struct {
-	Source  string         `json:"source"` // file, or URL of an agent
-	Author  string         `json:"author"` // node that recorded it
-	Start   time.Time      `json:"start"`
-	Length  format.Seconds `json:"length"`
-	Lost    float64        `json:"lost"`          // ratio of the packets whose fate is known
-	Unknown float64        `json:"unknown"`       // ratio of all packets
-	Links   []Loss         `json:"links"`         // the worst path of each link
-	Stall   Stall          `json:"longest_stall"` // without outages
-	Outages []Stall        `json:"outages"`       // stalls that last longer than the token, oldest first
-	Logged  []Mark         `json:"logged"`        // log lines of Corosync in that time
+	Source    string         `json:"source"` // file, or URL of an agent
+	Author    string         `json:"author"` // node that recorded it
+	Start     time.Time      `json:"start"`
+	Length    format.Seconds `json:"length"`
+	Lost      float64        `json:"lost"`          // ratio of the packets whose fate is known
+	Unknown   float64        `json:"unknown"`       // ratio of all packets
+	Links     []Loss         `json:"links"`         // the worst path of each link
+	Stall     Stall          `json:"longest_stall"` // without downtimes
+	Downtimes []Stall        `json:"outages"`       // stalls that last longer than the token, oldest first
+	Logged    []Mark         `json:"logged"`        // log lines of Corosync in that time
 }
 
-// describe returns a rate of the model on this record in words, with the outages that it leaves out.
+// describe returns a rate of the model on this record in words, with the downtimes that it leaves out.
 func (r *Record) describe(rate forecast.Rate) string {
-	if len(r.Outages) == 0 {
+	if len(r.Downtimes) == 0 {
 		return rate.String()
 	}
-	return rate.String() + ", not counting " + format.Count(len(r.Outages), "outage")
+	return rate.String() + ", not counting " + format.Count(len(r.Downtimes), "outage")
 }
 
 // Loss is how much a path lost.
@@ -65,7 +65,7 @@ var (
 	ErrOtherNodes = errors.New("the trace is not from the nodes in the configuration")
 )
 
-// record is a trace prepared for the model. Packets of unknown fate count as arrived, except in the middle of an outage, because a stalled
+// record is a trace prepared for the model. Packets of unknown fate count as arrived, except in the middle of a downtime, because a stalled
 // host does not repair a link.
 type record struct {
 	Record
@@ -87,7 +87,7 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 	r.slots.From, r.slots.Until = t.Span()
 	r.Record = Record{
 		Source: source, Author: r.cluster.Name(t.Author), Start: t.Start.UTC(), Length: format.Seconds(t.At(r.slots.Len())),
-		Outages: []Stall{}, Logged: []Mark{},
+		Downtimes: []Stall{}, Logged: []Mark{},
 	}
 	for _, m := range t.Marks {
 		r.Logged = append(r.Logged, Mark{format.Seconds(m.At), m.Kind, m.Text})
@@ -185,23 +185,23 @@ func unknownAmidLosses(s *trace.Series, most int) (out []trace.Stretch) {
 	return out
 }
 
-// withoutOutages returns the record without the stalls that last longer than the token timeout: their packets count as arrived. No setting
+// withoutDowntimes returns the record without the stalls that last longer than the token timeout: their packets count as arrived. No setting
 // cures a cut, and it would hide the problems that settings do cure.
-func (r *record) withoutOutages() *record {
+func (r *record) withoutDowntimes() *record {
 	out, copied := *r, *r.trace
 	out.trace, copied.Paths = &copied, map[trace.Path]*trace.Series{}
-	out.Stall, out.Outages = Stall{}, []Stall{}
+	out.Stall, out.Downtimes = Stall{}, []Stall{}
 	for i, a := range r.cluster.Nodes {
 		for k, b := range r.cluster.Nodes {
 			if i == k {
 				continue
 			}
-			var outages []trace.Stretch
+			var downtimes []trace.Stretch
 			for _, s := range r.stalls(a.ID, b.ID) {
 				stall := Stall{a.Name, b.Name, format.Seconds(r.trace.At(s.From)), format.Seconds(r.trace.At(s.Len()))}
 				if stall.Length > format.Seconds(r.cluster.Timeouts.Token) {
-					outages = append(outages, trace.Stretch{From: s.From, Until: s.Until})
-					out.Outages = append(out.Outages, stall)
+					downtimes = append(downtimes, trace.Stretch{From: s.From, Until: s.Until})
+					out.Downtimes = append(out.Downtimes, stall)
 				} else if stall.Length > out.Stall.Length {
 					out.Stall = stall
 				}
@@ -209,12 +209,12 @@ func (r *record) withoutOutages() *record {
 			for _, l := range r.cluster.Links {
 				p := trace.Path{From: a.ID, To: b.ID, Link: l.Number}
 				if s := r.trace.Paths[p]; s != nil {
-					copied.Paths[p] = s.With(outages)
+					copied.Paths[p] = s.With(downtimes)
 				}
 			}
 		}
 	}
-	slices.SortStableFunc(out.Outages, func(a, b Stall) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(out.Downtimes, func(a, b Stall) int { return cmp.Compare(a.At, b.At) })
 	out.busy = out.disturbances()
 	return &out
 }

@@ -20,7 +20,7 @@ type Tolerance struct {
 	// Loss is the share of packets that the link may lose in each direction, for ten minutes, without the danger of a fence.
 	Loss float64 `json:"loss"`
 
-	// Gap is the longest outage of the link that costs no token.
+	// Gap is the longest downtime of the link that costs no token.
 	Gap format.Seconds `json:"gap"`
 }
 

@@ -67,7 +67,7 @@ func TestShortRecord(t *testing.T) {
 	}
 }
 
-// TestSameFigures: advise and check give the same rates, and state that these leave out outages.
+// TestSameFigures: advise and check give the same rates, and state that these leave out downtimes.
 func TestSameFigures(t *testing.T) {
 	tier.Long(t)
 

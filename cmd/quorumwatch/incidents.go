@@ -274,7 +274,7 @@ func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent,
 	packets := [][]string{{"PACKETS", "SENT", "LOST", "IN OUTAGES"}}
 	for i, t := range []evidence.Total{f.Out, f.Back} {
 		ends := [2]string{pair.From.Address, pair.To.Address}
-		packets = append(packets, []string{ends[i] + " to " + ends[1-i], fmt.Sprint(t.Sent), fmt.Sprint(t.Lost), fmt.Sprint(t.InOutages)})
+		packets = append(packets, []string{ends[i] + " to " + ends[1-i], fmt.Sprint(t.Sent), fmt.Sprint(t.Lost), fmt.Sprint(t.InDowntimes)})
 	}
 	out.Line("")
 	out.Table(packets)

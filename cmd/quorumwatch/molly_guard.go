@@ -48,7 +48,7 @@ func (p *process) mayStop(ctx context.Context) bool {
 
 	r := &preflightRun{question: question{process: p}}
 	answer, err := within(ctx, guardWait, func(ctx context.Context) (*preflight.Answer, error) {
-		return r.askOutage(ctx, preflight.Question{}, thisNode, false)
+		return r.askShutdown(ctx, preflight.Question{}, thisNode, false)
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no answer within %v", guardWait)

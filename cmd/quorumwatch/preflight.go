@@ -28,7 +28,7 @@ func newPreflightCommand(p *process) *cobra.Command {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))
 		} else {
-			cmd.AddCommand(newOutageCommand(p, kind, namedNodes))
+			cmd.AddCommand(newShutdownCommand(p, kind, namedNodes))
 		}
 		if kind.Name == "stop" {
 			for _, alias := range stopAliases {

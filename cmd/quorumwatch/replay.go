@@ -13,10 +13,10 @@ import (
 
 func newReplayCommand(p *process) *cobra.Command {
 	var (
-		from           record
-		compare        []string
-		passes         int
-		withoutOutages bool
+		from             record
+		compare          []string
+		passes           int
+		withoutDowntimes bool
 	)
 	cmd := &cobra.Command{
 		Use:   "replay [trace]",
@@ -44,7 +44,7 @@ different phases.`,
 	from.register(p, cmd)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
 	cmd.Flags().IntVar(&passes, "passes", whatif.DefaultRuns, "`number` of runs for each set of settings, with different phases of Corosync's timers")
-	cmd.Flags().BoolVar(&withoutOutages, "without-outages", false, "leave out outages longer than the token, as advise does")
+	cmd.Flags().BoolVar(&withoutDowntimes, "without-outages", false, "leave out outages longer than the token, as advise does")
 	newWhatIf(p, cmd, func(ctx context.Context, q *question, args []string) (*whatif.Report, error) {
 		if passes < 1 || passes > 10_000 {
 			return nil, usage("20 runs give a rough range, 200 a precise one", "--passes: %d is not between 1 and 10000", passes)
@@ -57,7 +57,7 @@ different phases.`,
 			in.Changes = append(in.Changes, whatif.Changes{Set: strings.Split(text, ",")})
 		}
 		in.Runs = passes
-		in.WithoutOutages = withoutOutages
+		in.WithoutDowntimes = withoutDowntimes
 		r, err := q.judge(ctx, in)
 		if err != nil {
 			return nil, err
@@ -65,10 +65,10 @@ different phases.`,
 		if r.Answer == whatif.Bad {
 			r.Next = []string{"replay tests only the given settings; 'quorumwatch advise' searches for better ones"}
 		}
-		if r.Answer == whatif.Good && r.Record != nil && len(r.Record.Outages) > 0 {
-			r.Text += ", except in " + format.Count(len(r.Record.Outages), "outage") + " that this run leaves out"
+		if r.Answer == whatif.Good && r.Record != nil && len(r.Record.Downtimes) > 0 {
+			r.Text += ", except in " + format.Count(len(r.Record.Downtimes), "outage") + " that this run leaves out"
 		}
-		if !withoutOutages && splits(r) {
+		if !withoutDowntimes && splits(r) {
 			r.Next = append(r.Next, "no setting helps against a cut: --without-outages judges the settings on the rest of the record")
 		}
 		return r, nil

@@ -21,7 +21,7 @@ import (
 )
 
 // servePast adds two agents to a mux: one below /past, and one without the pages about the past below /earlier. Both had a
-// stall two days ago, and ten minutes ago an outage of 12 s from a1 to b1.
+// stall two days ago, and ten minutes ago a downtime of 12 s from a1 to b1.
 func servePast(t *testing.T, mux *http.ServeMux) {
 	now := time.Now()
 	ended := func(key, title string, cause incident.Cause, ago time.Duration) checker.Incident {

@@ -10,7 +10,7 @@ import (
 // TestDelivered: a node's messages wait while its ring forms, and go on in the new ring.
 func TestDelivered(t *testing.T) {
 	const s = time.Second
-	c := newCluster(t, 1, network(outage{10 * s, time.Hour, -1, sites}), func(c *sim.Config) { c.Traffic = s })
+	c := newCluster(t, 1, network(downtime{10 * s, time.Hour, -1, sites}), func(c *sim.Config) { c.Traffic = s })
 
 	for _, x := range []struct{ at, least, most time.Duration }{{9 * s, 8 * s, 9 * s}, {15 * s, 9 * s, 10*s + s/10}, {40 * s, 39 * s, 40 * s}} {
 		run(c, x.at)

@@ -24,7 +24,7 @@ func wantVotes(t *testing.T, c *sim.Cluster, want votes, nodes ...uint32) {
 }
 
 func TestForcedQuorum(t *testing.T) {
-	c := newCluster(t, 1, network(outage{time.Second, 30 * time.Second, -1, sites}))
+	c := newCluster(t, 1, network(downtime{time.Second, 30 * time.Second, -1, sites}))
 	run(c, 20*time.Second)
 	wantVotes(t, c, votes{false, 5, 2, 3}, 1, 2)
 

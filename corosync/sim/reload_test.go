@@ -25,7 +25,7 @@ func reload(t *testing.T, c *sim.Cluster, links int, settings string) error {
 func TestReloadKeepsFaults(t *testing.T) {
 	const s = time.Second
 
-	c := newCluster(t, 1, network(outage{5 * s, 40 * s, -1, sites}, outage{100 * s, 108 * s, -1, sites}))
+	c := newCluster(t, 1, network(downtime{5 * s, 40 * s, -1, sites}, downtime{100 * s, 108 * s, -1, sites}))
 	c.WriteCmap(1, corosync.Edit{Key: "totem.token", Value: "5000"})
 	run(c, 30*s)
 

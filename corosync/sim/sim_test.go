@@ -20,8 +20,8 @@ import (
 
 func start() time.Time { return time.Date(2026, 11, 21, 4, 0, 0, 0, time.UTC) }
 
-// outage is a period in which paths between two groups of nodes lose all packets of a link; link -1: of all links.
-type outage struct {
+// downtime is a period in which paths between two groups of nodes lose all packets of a link; link -1: of all links.
+type downtime struct {
 	from, to time.Duration
 	link     int
 	cut      func(a, b uint32) bool
@@ -29,10 +29,10 @@ type outage struct {
 
 func sites(a, b uint32) bool { return (a <= 2) != (b <= 2) } // whether a path connects site a with another one
 
-func network(outages ...outage) sim.Path {
+func network(downtimes ...downtime) sim.Path {
 	return func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
 		t := at.Sub(start())
-		for _, o := range outages {
+		for _, o := range downtimes {
 			if t >= o.from && t < o.to && (o.link < 0 || o.link == link) && o.cut(from, to) {
 				return 0, false
 			}
@@ -128,7 +128,7 @@ func TestHealthy(t *testing.T) {
 // TestCut: after a cut of 20 s between two sites, the sequence of events and their times are those of Corosync
 // (effective token 3375 ms, consensus 4050 ms).
 func TestCut(t *testing.T) {
-	c := newCluster(t, 1, network(outage{10 * time.Second, 30 * time.Second, -1, sites}))
+	c := newCluster(t, 1, network(downtime{10 * time.Second, 30 * time.Second, -1, sites}))
 	events := run(c, 12*time.Second)
 	between(t, "link down", first(events, logs.LinkDown, nil), 10700*time.Millisecond, 12*time.Second)
 	between(t, "no links", first(events, logs.NoLinks, nil), 10700*time.Millisecond, 12*time.Second)
@@ -186,7 +186,7 @@ func TestCut(t *testing.T) {
 
 // TestSecondLink: if the first of two links fails, the token is not lost.
 func TestSecondLink(t *testing.T) {
-	c := newCluster(t, 2, network(outage{30 * time.Second, time.Hour, 0, sites}))
+	c := newCluster(t, 2, network(downtime{30 * time.Second, time.Hour, 0, sites}))
 	events := run(c, 5*time.Minute)
 	if first(events, logs.LinkDown, nil) < 0 || first(events, logs.TokenLost, nil) >= 0 || first(events, logs.NewMembership, nil) >= 0 {
 		t.Errorf("link down %v, token lost %v, membership %v", first(events, logs.LinkDown, nil), first(events, logs.TokenLost, nil), first(events, logs.NewMembership, nil))
@@ -293,7 +293,7 @@ func TestWaitForAll(t *testing.T) {
 // TestTexts: all log messages of the daemons are in the catalogue of real messages.
 func TestTexts(t *testing.T) {
 	noise := rand.New(rand.NewPCG(1, 2))
-	path := network(outage{20 * time.Second, 40 * time.Second, -1, sites})
+	path := network(downtime{20 * time.Second, 40 * time.Second, -1, sites})
 	c := newCluster(t, 2, func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
 		if noise.Float64() < 0.02 {
 			return 0, false
@@ -322,7 +322,7 @@ func TestTexts(t *testing.T) {
 // TestDeterministic: equal clusters have equal events for any size of the steps.
 func TestDeterministic(t *testing.T) {
 	record := func(step time.Duration) string {
-		c := newCluster(t, 1, network(outage{3 * time.Second, 9 * time.Second, -1, sites}))
+		c := newCluster(t, 1, network(downtime{3 * time.Second, 9 * time.Second, -1, sites}))
 		var b strings.Builder
 		for at := start(); at.Before(start().Add(30 * time.Second)); at = at.Add(step) {
 			for _, e := range c.Step(at) {

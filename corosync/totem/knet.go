@@ -45,7 +45,7 @@ const (
 // BackOff is how long the ping timeout of a link stays extended after the link went down.
 const BackOff = backoffStart * time.Second
 
-// Detection returns the shortest and the longest time from the start of an outage until knet takes a stable link down
+// Detection returns the shortest and the longest time from the start of a downtime until knet takes a stable link down
 // (libknet/threads_heartbeat.c).
 func (t LinkTimeouts) Detection() (earliest, latest time.Duration) {
 	return max(0, t.PingTimeout-t.EffectiveInterval), t.PingTimeout + HeartbeatTick
@@ -55,8 +55,8 @@ func (t LinkTimeouts) Detection() (earliest, latest time.Duration) {
 // after the timeout.
 func (t LinkTimeouts) EffectiveTimeout() time.Duration { return roundUpToTick(t.PingTimeout) }
 
-// DetectionLimit returns the length of an outage after which knet has certainly taken the link down. age is the time
-// from when the link was configured or last went down to the start of the outage. The limit adds the back-off to
+// DetectionLimit returns the length of a downtime after which knet has certainly taken the link down. age is the time
+// from when the link was configured or last went down to the start of the downtime. The limit adds the back-off to
 // Detection, and a ping interval and a heartbeat as a reserve.
 func (t LinkTimeouts) DetectionLimit(age time.Duration) time.Duration {
 	backoff := max(1, backoffStart-max(0, age)/time.Second)

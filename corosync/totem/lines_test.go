@@ -17,20 +17,20 @@ type Burst struct {
 }
 
 // Line is one direction of a network section. Several paths can share a Line, such as all paths from one site to
-// another. They then share its bursts and outages.
+// another. They then share its bursts and downtimes.
 type Line struct {
-	Delay   time.Duration
-	Jitter  time.Duration // added to Delay: from 0 to Jitter, drawn every JitterStep and interpolated
-	Loss    float64       // ratio of packets lost independently
-	Burst   Burst
-	Outages []Span // in order, without overlap; all packets sent in them are lost
+	Delay     time.Duration
+	Jitter    time.Duration // added to Delay: from 0 to Jitter, drawn every JitterStep and interpolated
+	Loss      float64       // ratio of packets lost independently
+	Burst     Burst
+	Downtimes []Span // in order, without overlap; all packets sent in them are lost
 
-	bad     bool          // in a burst
-	change  time.Duration // when the burst begins or ends
-	outage  int           // the first outage that has not ended
-	from    time.Duration // start of the current jitter step
-	a, b    float64       // the jitter at its ends
-	jittery bool
+	bad      bool          // in a burst
+	change   time.Duration // when the burst begins or ends
+	downtime int           // the first downtime that has not ended
+	from     time.Duration // start of the current jitter step
+	a, b     float64       // the jitter at its ends
+	jittery  bool
 }
 
 // Lines is a Network with one Line per path. Its random numbers are seeded and drawn in the order of packets.
@@ -40,7 +40,7 @@ type Lines struct {
 	rand         *rand.Rand
 	steady       bool          // no path is random
 	until        time.Duration // until then the network is calm, if steady
-	out          time.Duration // until then some line has an outage
+	out          time.Duration // until then some line has a downtime
 	stale        bool
 }
 
@@ -115,7 +115,7 @@ func (n *Lines) look(now time.Duration) {
 			n.steady, n.until = false, -1
 			return
 		}
-		for _, o := range l.Outages {
+		for _, o := range l.Downtimes {
 			if o.End > now {
 				n.until = min(n.until, o.Start)
 				if o.Start <= now {
@@ -128,7 +128,7 @@ func (n *Lines) look(now time.Duration) {
 }
 
 func (l *Line) deliver(at time.Duration, rng *rand.Rand) (time.Duration, bool) {
-	if l.outage < len(l.Outages) && l.out(at) {
+	if l.downtime < len(l.Downtimes) && l.out(at) {
 		return 0, false
 	}
 	if l.Loss > 0 && rng.Float64() < l.Loss {
@@ -144,10 +144,10 @@ func (l *Line) deliver(at time.Duration, rng *rand.Rand) (time.Duration, bool) {
 }
 
 func (l *Line) out(at time.Duration) bool {
-	for l.outage < len(l.Outages) && at >= l.Outages[l.outage].End {
-		l.outage++
+	for l.downtime < len(l.Downtimes) && at >= l.Downtimes[l.downtime].End {
+		l.downtime++
 	}
-	return l.outage < len(l.Outages) && at >= l.Outages[l.outage].Start
+	return l.downtime < len(l.Downtimes) && at >= l.Downtimes[l.downtime].Start
 }
 
 func (l *Line) burst(at time.Duration, rng *rand.Rand) (lost bool) {

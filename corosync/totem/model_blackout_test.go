@@ -59,7 +59,7 @@ func (row blackoutRow) run(t *testing.T, seed uint64) times {
 	cfg.Traffic.Every = row.traffic
 	begin := 5*time.Second + time.Duration(rng.Int64N(int64(5*time.Second)))
 	out := []Span{{begin, begin + row.length*time.Millisecond}}
-	cfg.Network = NewSites(row.sites, 1, Line{Delay: 100 * time.Microsecond}, Line{Delay: row.wan, Outages: out}, rng)
+	cfg.Network = NewSites(row.sites, 1, Line{Delay: 100 * time.Microsecond}, Line{Delay: row.wan, Downtimes: out}, rng)
 	first := times{-1, -1, -1, -1}
 	for _, e := range mustNew(t, cfg).Run(25 * time.Second) {
 		if k := slices.Index(blackoutKinds[:], e.Kind); k >= 0 && first[k] < 0 {

@@ -33,8 +33,8 @@ func moment(seed uint64) time.Duration {
 
 func cutThird(net *scriptNet, at, length time.Duration) {
 	for i := range 2 {
-		net.Line(i, 2, 0).Outages = []Span{{at, at + length}}
-		net.Line(2, i, 0).Outages = []Span{{at, at + length}}
+		net.Line(i, 2, 0).Downtimes = []Span{{at, at + length}}
+		net.Line(2, i, 0).Downtimes = []Span{{at, at + length}}
 	}
 }
 
@@ -156,7 +156,7 @@ func failover(t *testing.T, seed uint64, flapped bool) float64 {
 // oneWay returns how often the ring of two forms, and the share of time in which its members are not in service.
 func oneWay(t *testing.T, seed uint64) (every, frozen float64) {
 	r := lan(t, seed, 3650, 1, func(cfg *Config, net *scriptNet) {
-		net.Line(1, 2, 0).Outages = []Span{{moment(seed), time.Hour}}
+		net.Line(1, 2, 0).Downtimes = []Span{{moment(seed), time.Hour}}
 		cfg.Traffic.Every = time.Second
 	})
 	var first, last, in time.Duration

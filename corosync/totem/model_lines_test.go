@@ -53,7 +53,7 @@ func TestLineJitter(t *testing.T) {
 }
 
 func TestLinesCalm(t *testing.T) {
-	wan := Line{Delay: time.Millisecond, Outages: []Span{{10 * time.Second, 12 * time.Second}, {20 * time.Second, 21 * time.Second}}}
+	wan := Line{Delay: time.Millisecond, Downtimes: []Span{{10 * time.Second, 12 * time.Second}, {20 * time.Second, 21 * time.Second}}}
 	n := NewSites([]int{1, 1}, 1, Line{}, wan, rand.New(rand.NewPCG(1, 1)))
 	for _, tc := range []struct{ now, want time.Duration }{{0, 10 * time.Second}, {9 * time.Second, 10 * time.Second}, {12 * time.Second, 20 * time.Second}, {30 * time.Second, math.MaxInt64}} {
 		if got := n.CalmUntil(tc.now); got != tc.want {
@@ -79,16 +79,16 @@ func TestLinesCalm(t *testing.T) {
 	}
 }
 
-// TestLinesCalmTwin compares CalmUntil of a network with outages, which is called repeatedly, with the result of a new
+// TestLinesCalmTwin compares CalmUntil of a network with downtimes, which is called repeatedly, with the result of a new
 // network in the same state.
 func TestLinesCalmTwin(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		n := NewSites([]int{1, 2, 1}, 2, Line{}, Line{Delay: time.Millisecond}, nil)
-		randomOutages(n, rng, 5*time.Minute)
-		if seed%2 == 0 { // an outage without an end
+		randomDowntimes(n, rng, 5*time.Minute)
+		if seed%2 == 0 { // a downtime without an end
 			line := n.Line(0, 1, 0)
-			line.Outages = append(line.Outages, Span{6 * time.Minute, math.MaxInt64})
+			line.Downtimes = append(line.Downtimes, Span{6 * time.Minute, math.MaxInt64})
 		}
 		for now := time.Duration(0); now < 8*time.Minute; now += time.Duration(rng.Int64N(int64(time.Second))) {
 			got := n.CalmUntil(now)

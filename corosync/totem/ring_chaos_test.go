@@ -43,12 +43,12 @@ func chaos(t *testing.T, seed uint64) *Ring {
 			r.Pause(i, time.Duration(rng.Int64N(int64(6*time.Second))))
 		default:
 			line := lines.Line(i, rng.IntN(nodes), rng.IntN(links))
-			line.Outages = append(line.Outages, Span{at, at + time.Duration(rng.Int64N(int64(8*time.Second)))})
+			line.Downtimes = append(line.Downtimes, Span{at, at + time.Duration(rng.Int64N(int64(8*time.Second)))})
 			lines.Changed()
 		}
 	}
 	for _, l := range lines.paths {
-		l.Loss, l.Jitter, l.Outages = 0, 0, nil
+		l.Loss, l.Jitter, l.Downtimes = 0, 0, nil
 	}
 	lines.Changed()
 	for i := range nodes {

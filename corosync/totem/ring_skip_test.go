@@ -29,8 +29,8 @@ func mustNew(tb testing.TB, cfg Config) *Ring {
 	return r
 }
 
-// randomOutages adds separate random outages to every ordered pair of sites.
-func randomOutages(n *Lines, rng *rand.Rand, until time.Duration) {
+// randomDowntimes adds separate random downtimes to every ordered pair of sites.
+func randomDowntimes(n *Lines, rng *rand.Rand, until time.Duration) {
 	seen := map[*Line]bool{}
 	for from := range n.nodes {
 		for to := range n.nodes {
@@ -42,7 +42,7 @@ func randomOutages(n *Lines, rng *rand.Rand, until time.Duration) {
 				seen[line] = true
 				for at := time.Duration(rng.Int64N(int64(20 * time.Second))); at < until; at += time.Duration(rng.Int64N(int64(40 * time.Second))) {
 					end := at + time.Duration(rng.Int64N(int64(2*time.Second)))
-					line.Outages = append(line.Outages, Span{at, end})
+					line.Downtimes = append(line.Downtimes, Span{at, end})
 					at = end
 				}
 			}
@@ -73,7 +73,7 @@ func TestSkipEqualsEvents(t *testing.T) {
 				wan := Line{Delay: 3 * time.Millisecond}
 				lines := NewSites(sizes, links, Line{Delay: 80 * time.Microsecond}, wan, rng)
 				if seed >= 5 {
-					randomOutages(lines, rng, until)
+					randomDowntimes(lines, rng, until)
 				}
 				cfg.Network = lines
 				if !promise {

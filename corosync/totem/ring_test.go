@@ -195,7 +195,7 @@ func ExampleRing() {
 	cfg.Links = []Link{{Timeouts: LinkParams{}.Timeouts(cfg.Timeouts.Token), Priority: 1}}
 	cfg.Rand = rand.New(rand.NewPCG(1, 1))
 	// Two nodes at one site and one at another, 10 ms apart. The line between the sites is dead for 1.5 s.
-	line := Line{Delay: 5 * time.Millisecond, Outages: []Span{{10 * time.Second, 11500 * time.Millisecond}}}
+	line := Line{Delay: 5 * time.Millisecond, Downtimes: []Span{{10 * time.Second, 11500 * time.Millisecond}}}
 	cfg.Network = NewSites([]int{2, 1}, 1, Line{Delay: 100 * time.Microsecond}, line, cfg.Rand)
 	ring, err := New(cfg)
 	if err != nil {

@@ -142,8 +142,8 @@ func (s *scene) command(name string, a *args) (string, error) {
 	switch name {
 	case "run": // run 5s [show=link,lost,...]
 		return s.run(a.span(), a.str("show", "")), nil
-	case "outage": // outage from=1,2 to=3 both=yes link=0 for=500ms after=0s
-		return "", s.outage(a)
+	case "outage": // downtime from=1,2 to=3 both=yes link=0 for=500ms after=0s
+		return "", s.downtime(a)
 	case "line": // line from=1 to=3 both=yes link=0 loss=0.1 delay=5ms
 		return "", s.line(a)
 	case "drop": // drop ping from=1 to=3 count=1
@@ -260,12 +260,12 @@ func (s *scene) paths(a *args, visit func(from, to, link int)) {
 	s.net.Changed()
 }
 
-func (s *scene) outage(a *args) error {
+func (s *scene) downtime(a *args) error {
 	start := s.ring.Now() + a.duration("after", "0s")
 	end := start + a.duration("for", "")
 	s.paths(a, func(from, to, link int) {
 		line := s.net.Line(from, to, link)
-		line.Outages = append(line.Outages, Span{start, end})
+		line.Downtimes = append(line.Downtimes, Span{start, end})
 	})
 	return nil
 }

@@ -68,32 +68,32 @@ type Timeouts struct {
 // Token + Consensus.
 func (t Timeouts) Membership() time.Duration { return t.Token + t.Consensus }
 
-// SafeOutage returns the longest outage of the only link that never lost the token in measurements with knet's default
+// SafeDowntime returns the longest downtime of the only link that never lost the token in measurements with knet's default
 // timers.
-func (t Timeouts) SafeOutage() time.Duration { return t.Token * 15 / 100 }
+func (t Timeouts) SafeDowntime() time.Duration { return t.Token * 15 / 100 }
 
-// SafeGap is SafeOutage for the timers of a link, on a ring around which the token takes some time. If knet needs several
+// SafeGap is SafeDowntime for the timers of a link, on a ring around which the token takes some time. If knet needs several
 // lost pings to take the link down, it is the gap that leaves the link up, and the token time to be sent again.
 func (t Timeouts) SafeGap(l LinkTimeouts, round time.Duration) time.Duration {
 	staysUp := l.PingTimeout - 2*l.EffectiveInterval - round
 	arrives := t.Token - t.TokenRetransmit - t.Hold - 2*round
 
-	return max(t.SafeOutage(), min(staysUp, arrives))
+	return max(t.SafeDowntime(), min(staysUp, arrives))
 }
 
-// FatalOutage returns the shortest outage of the only link that always lost the token in these measurements: knet takes
+// FatalDowntime returns the shortest downtime of the only link that always lost the token in these measurements: knet takes
 // the link down, and is slow to bring it up again.
-func (t Timeouts) FatalOutage() time.Duration { return t.Token * 40 / 100 }
+func (t Timeouts) FatalDowntime() time.Duration { return t.Token * 40 / 100 }
 
-// Outages is SafeOutage and FatalOutage for the timers of some links. If all keep a link up through a longer gap, only
+// Downtimes is SafeDowntime and FatalDowntime for the timers of some links. If all keep a link up through a longer gap, only
 // one of the whole token timeout is certain to lose the token.
-func (t Timeouts) Outages(links ...LinkTimeouts) (safe, fatal time.Duration) {
+func (t Timeouts) Downtimes(links ...LinkTimeouts) (safe, fatal time.Duration) {
 	for _, l := range links {
 		gap := t.SafeGap(l, 0)
 		safe = min(cmp.Or(safe, gap), gap)
 	}
-	if safe <= t.SafeOutage() {
-		return t.SafeOutage(), t.FatalOutage()
+	if safe <= t.SafeDowntime() {
+		return t.SafeDowntime(), t.FatalDowntime()
 	}
 
 	return safe, t.Token

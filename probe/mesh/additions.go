@@ -53,7 +53,7 @@ type Notice struct {
 	Ago      time.Duration // since it was sent
 
 	HandedOver bool   // nobody has confirmed its delivery
-	Phase      uint8  // of the outage that it was about, at most 7; 0: none
+	Phase      uint8  // of the downtime that it was about, at most 7; 0: none
 	Thread     string // identifies the first notification at the receiver; left out if it does not fit
 }
 

@@ -47,7 +47,7 @@ type PeerStatus struct {
 	Node           uint32        // nodeid of the author
 	Sequence       uint32        // increases with each new PeerStatus of one run of the agent
 	Interval       time.Duration // of its token-sized probes
-	Leaving        bool          // its agent is being stopped on purpose: the following silence is not an outage
+	Leaving        bool          // its agent is being stopped on purpose: the following silence is not a downtime
 	Corosync       bool          // its Corosync runs and responds
 	Quorate        bool          // valid if Corosync is set
 	RingRep        uint32        // its ring id

@@ -37,7 +37,7 @@ func (f *Flow) Unstable() bool { return f.Lost() > 0 && f.Lost() < recentFates }
 // Sparse reports whether there are too few probes to determine the current state.
 func (f *Flow) Sparse() bool { return f.n < recentFates }
 
-// minLogRatio is the log-likelihood ratio above which a difference between flows is significant. Outages that affect the flows in turn produce
+// minLogRatio is the log-likelihood ratio above which a difference between flows is significant. Downtimes that affect the flows in turn produce
 // ratios of more than 20.
 const minLogRatio = 30
 

@@ -144,7 +144,7 @@ func (p *Path) oneWay(apart int64) time.Duration {
 func (p *Path) missing(left int64, step int32) {
 	in := &p.incoming
 
-	// After a long outage the ring has room only for the newest ones.
+	// After a long downtime the ring has room only for the newest ones.
 	skipped := max(step-int32(len(in.ring)), 0)
 	if skipped > 0 {
 		in.next += uint32(skipped)

@@ -198,23 +198,23 @@ func equal(a, b Summary) bool {
 			return false
 		}
 	}
-	return a.Total == b.Total && a.RTT == b.RTT && a.Outage == b.Outage && a.Unanswered == b.Unanswered
+	return a.Total == b.Total && a.RTT == b.RTT && a.Downtime == b.Downtime && a.Unanswered == b.Unanswered
 }
 
-// TestLongOutage checks that an outage is one outage and one gap even if it is longer than single probes are kept.
-func TestLongOutage(t *testing.T) {
+// TestLongDowntime checks that a downtime is one downtime and one gap even if it is longer than single probes are kept.
+func TestLongDowntime(t *testing.T) {
 	for _, o := range []outcome{loseForward, loseBackward} {
 		d := newDriver(1)
 		d.probes(100, pass)
 		d.probes(20*600, o)
 		s := d.summary()
-		if s.Unanswered < 20*600-2 || s.Outage.For != 10*time.Minute || s.Total.Lost < 20*600-25 {
-			t.Errorf("unanswered %d, outage %+v, total %+v", s.Unanswered, s.Outage, s.Total)
+		if s.Unanswered < 20*600-2 || s.Downtime.For != 10*time.Minute || s.Total.Lost < 20*600-25 {
+			t.Errorf("unanswered %d, outage %+v, total %+v", s.Unanswered, s.Downtime, s.Total)
 		}
 		d.probes(100, pass)
 		s = d.summary()
-		if s.Outage.For != 0 || s.Unanswered != 0 || s.Total.Lost != 20*600 {
-			t.Errorf("outage %+v, total %+v", s.Outage, s.Total)
+		if s.Downtime.For != 0 || s.Unanswered != 0 || s.Total.Lost != 20*600 {
+			t.Errorf("outage %+v, total %+v", s.Downtime, s.Total)
 		}
 		w := s.Windows[4]
 		gap, other := w.WorstGapForward, w.WorstGapBackward
@@ -310,7 +310,7 @@ func TestNothingYet(t *testing.T) {
 	p := New(Config{Start: start})
 	for _, after := range []time.Duration{0, time.Second, 3 * time.Hour} {
 		s := p.Summary(start.Add(after))
-		if s.EverHeard || s.RTT.Known || s.Outage.For != 0 || s.Unanswered != 0 || s.Total != (Counters{}) || s.Forward.Known {
+		if s.EverHeard || s.RTT.Known || s.Downtime.For != 0 || s.Unanswered != 0 || s.Total != (Counters{}) || s.Forward.Known {
 			t.Errorf("after %v: %+v", after, s)
 		}
 		if len(s.Windows) != 5 || s.Windows[4].Covered != min(after, time.Hour) {

@@ -35,12 +35,12 @@ func TestHostPauseReportedLate(t *testing.T) {
 	from := d.at()
 	d.probes(2, loseBackward)
 	d.now += 5 * time.Second
-	if s := d.summary(); s.Total.Lost != 2 || s.Outage.For < 5*time.Second {
-		t.Errorf("before the stall is known: %+v %+v", s.Total, s.Outage)
+	if s := d.summary(); s.Total.Lost != 2 || s.Downtime.For < 5*time.Second {
+		t.Errorf("before the stall is known: %+v %+v", s.Total, s.Downtime)
 	}
 	d.p.HostPause(from, d.at())
-	if s := d.summary(); s.Total.Lost != 0 || s.Total.HostPaused != 2 || s.Outage.For != 0 || s.Unanswered != 0 || s.Forward.Gap > every {
-		t.Errorf("after: %+v %+v %v", s.Total, s.Outage, s.Forward.Gap)
+	if s := d.summary(); s.Total.Lost != 0 || s.Total.HostPaused != 2 || s.Downtime.For != 0 || s.Unanswered != 0 || s.Forward.Gap > every {
+		t.Errorf("after: %+v %+v %v", s.Total, s.Downtime, s.Forward.Gap)
 	}
 	d.probes(100, pass)
 	if s := d.summary(); s.Total.Lost != 0 || s.Windows[1].WorstGap != 0 || s.Windows[1].Bursts[1] != 0 {
@@ -48,8 +48,8 @@ func TestHostPauseReportedLate(t *testing.T) {
 	}
 }
 
-// TestShortStallsDoNotHideAnOutage checks that many short stalls do not hide a long outage, because probes between them are not answered either.
-func TestShortStallsDoNotHideAnOutage(t *testing.T) {
+// TestShortStallsDoNotHideAnDowntime checks that many short stalls do not hide a long downtime, because probes between them are not answered either.
+func TestShortStallsDoNotHideAnDowntime(t *testing.T) {
 	d := newDriver(1)
 	d.probes(100, pass)
 	since := d.at()
@@ -58,8 +58,8 @@ func TestShortStallsDoNotHideAnOutage(t *testing.T) {
 		d.p.HostPause(d.at().Add(-40*time.Millisecond), d.at())
 	}
 	s := d.summary()
-	if !s.Outage.Since.Equal(since) || s.Outage.For != 5*time.Second || s.Total.HostPaused+s.Total.Lost > 100 {
-		t.Errorf("%+v %+v", s.Outage, s.Total)
+	if !s.Downtime.Since.Equal(since) || s.Downtime.For != 5*time.Second || s.Total.HostPaused+s.Total.Lost > 100 {
+		t.Errorf("%+v %+v", s.Downtime, s.Total)
 	}
 	if g := s.Windows[1].WorstGap; g < 4800*time.Millisecond {
 		t.Errorf("open gap %v", g)
@@ -85,13 +85,13 @@ func TestStallsWithoutEnd(t *testing.T) {
 		stalled(1, loseBackward)
 	}
 	stalled(40, pass)
-	if s := d.summary(); s.Total.Lost != 10 || s.Total.HostPaused != 0 || s.Outage.For != 0 {
-		t.Errorf("%+v %+v", s.Total, s.Outage)
+	if s := d.summary(); s.Total.Lost != 10 || s.Total.HostPaused != 0 || s.Downtime.For != 0 {
+		t.Errorf("%+v %+v", s.Total, s.Downtime)
 	}
 	since := d.at()
 	stalled(10, loseForward)
-	if s := d.summary(); s.Outage.HostPaused || s.Outage.Since.Sub(since) > 5*every || s.Unanswered < 4 {
-		t.Errorf("after %v: %+v, %d unanswered", d.at().Sub(since), s.Outage, s.Unanswered)
+	if s := d.summary(); s.Downtime.HostPaused || s.Downtime.Since.Sub(since) > 5*every || s.Unanswered < 4 {
+		t.Errorf("after %v: %+v, %d unanswered", d.at().Sub(since), s.Downtime, s.Unanswered)
 	}
 	stalled(90, loseForward)
 	stalled(40, pass)
@@ -181,8 +181,8 @@ func TestResidenceIsNoGap(t *testing.T) {
 		d.p.Sent(d.seq+uint32(i), start.Add(begin+time.Duration(i)*every))
 	}
 	resume := start.Add(begin + 10*every)
-	if s := d.p.Summary(resume); s.Outage.For < 9*every {
-		t.Errorf("while nothing is answered: %+v", s.Outage)
+	if s := d.p.Summary(resume); s.Downtime.For < 9*every {
+		t.Errorf("while nothing is answered: %+v", s.Downtime)
 	}
 	for range 10 {
 		d.p.Reply(Reply{Seq: d.seq, Reflector: d.reflector, At: resume.Add(trip), RTT: trip})
@@ -192,8 +192,8 @@ func TestResidenceIsNoGap(t *testing.T) {
 	d.now = begin + 10*every
 	d.probes(100, pass)
 	s := d.summary()
-	if w := s.Windows[1]; w.WorstGap != 0 || w.Lost != 0 || w.RTT.Max != trip || s.Outage.For != 0 {
-		t.Errorf("%v %+v %+v %+v", w.WorstGap, w.Counters, w.RTT, s.Outage)
+	if w := s.Windows[1]; w.WorstGap != 0 || w.Lost != 0 || w.RTT.Max != trip || s.Downtime.For != 0 {
+		t.Errorf("%v %+v %+v %+v", w.WorstGap, w.Counters, w.RTT, s.Downtime)
 	}
 }
 
@@ -207,8 +207,8 @@ func TestDeparted(t *testing.T) {
 	if at, ok := d.p.SentAt(d.seq); !ok || !at.Equal(left) {
 		t.Errorf("sent at %v %v", at, ok)
 	}
-	if s := d.p.Summary(left.Add(time.Millisecond)); s.Outage.For != 0 || s.Unanswered != 0 {
-		t.Errorf("%+v", s.Outage)
+	if s := d.p.Summary(left.Add(time.Millisecond)); s.Downtime.For != 0 || s.Unanswered != 0 {
+		t.Errorf("%+v", s.Downtime)
 	}
 	d.p.Reply(Reply{Seq: d.seq, Reflector: d.reflector, At: left.Add(trip), RTT: trip})
 	if w := d.p.Summary(left.Add(time.Second)).Windows[1]; w.WorstGap != 0 || w.RTT.Max != trip {
@@ -390,7 +390,7 @@ func TestEnded(t *testing.T) {
 		t.Errorf("%d lost, worst gap %v", s.Total.Lost, w.WorstGap)
 	}
 	d.probes(30, loseForward)
-	if s := d.summary(); s.Outage.For < time.Second {
-		t.Errorf("probes are sent again: %+v", s.Outage)
+	if s := d.summary(); s.Downtime.For < time.Second {
+		t.Errorf("probes are sent again: %+v", s.Downtime)
 	}
 }

@@ -26,7 +26,7 @@
 // or to a newer probe arrives. The usual round trip is subtracted. A healthy path has no gaps, a blackout of length B
 // gives a gap of B within one interval, and a queue that stalls for D gives a gap of D. The sequence numbers show the
 // direction, or else which way took longer. The peer's own requests (Heard) show gaps of the backward direction directly.
-// During an outage they show that the backward direction works, and so that the forward direction does not.
+// During a downtime they show that the backward direction works, and so that the forward direction does not.
 //
 // # Stalls
 //
@@ -53,7 +53,7 @@ type Summary struct {
 	Backward      Direction
 	Windows       []Window // by ascending Length: 1 s, 10 s, 1 min, 10 min, 1 h
 	Total         Counters // since probing of the path began
-	Outage        Outage
+	Downtime      Downtime
 	Full          Full      // full-size probes (a whole knet fragment, DF set)
 	LongestLoss   int       // longest run of lost probes since probing of the path began
 	Authenticated bool      // all counted packets were authenticated
@@ -93,11 +93,11 @@ type Direction struct {
 	Known bool          // the direction can currently be distinguished from the other one
 }
 
-// Outage is the current time without round trips, starting at the first overdue probe. It is zero if no probe is overdue.
-type Outage struct {
+// Downtime is the current time without round trips, starting at the first overdue probe. It is zero if no probe is overdue.
+type Downtime struct {
 	Since      time.Time // send time of the first overdue probe after the last answered one
 	For        time.Duration
-	HostPaused bool // this host stalled during the outage, so the network is not at fault until a probe sent after the stall is overdue too
+	HostPaused bool // this host stalled during the downtime, so the network is not at fault until a probe sent after the stall is overdue too
 }
 
 // Window is a sliding window that ends now.

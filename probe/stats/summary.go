@@ -17,7 +17,7 @@ func (p *Path) Present(now time.Time) Summary {
 	s := Summary{
 		RTT:           RTT{Known: p.rtt.known, Smoothed: p.rtt.smoothed, Var: p.rtt.dev, Latest: p.latest, Min: p.least},
 		Trips:         p.sampled,
-		Outage:        p.outage(p.active(t)),
+		Downtime:      p.downtime(p.active(t)),
 		Full:          p.full.summary(t, p.lostAfter()),
 		LongestLoss:   int(p.longestRun()),
 		Authenticated: p.cfg.Authenticated,
@@ -57,13 +57,13 @@ func (p *Path) OverdueFrom(now time.Time) time.Time {
 	return now.Add(limit)
 }
 
-// outage returns the current time without replies.
-func (p *Path) outage(now int64) Outage {
+// downtime returns the current time without replies.
+func (p *Path) downtime(now int64) Downtime {
 	at, ok := p.waiting()
 	if !ok || time.Duration(now-at) <= p.overdue() {
-		return Outage{}
+		return Downtime{}
 	}
-	o := Outage{Since: p.cfg.Start.Add(time.Duration(at)), For: time.Duration(now - at)}
+	o := Downtime{Since: p.cfg.Start.Add(time.Duration(at)), For: time.Duration(now - at)}
 	if n := len(p.pauses); n > 0 {
 		x := p.pauses[n-1]
 		o.HostPaused = x.to > at && !p.overdueAfter(x, now, p.newest.seq)
@@ -91,7 +91,7 @@ func (p *Path) unanswered(now int64) int {
 	return int(n)
 }
 
-// directions sets the current gaps. During an outage, requests from the peer show that the backward direction works, so
+// directions sets the current gaps. During a downtime, requests from the peer show that the backward direction works, so
 // the forward direction does not. Silence shows nothing about either.
 func (p *Path) directions(now int64, s *Summary) {
 	left := p.newest.at
@@ -103,7 +103,7 @@ func (p *Path) directions(now int64, s *Summary) {
 	quiet, every, peer := p.quiet(now)
 	s.Backward.Gap = max(quiet+p.rtt.smoothed/2-time.Duration(p.stalled(p.heard.last, now, p.newest.seq)), 0)
 	known := p.newest.known
-	if o := s.Outage; o.For > 0 {
+	if o := s.Downtime; o.For > 0 {
 		due := p.since(o.Since) + int64(p.response.smoothed)
 		known = peer && p.heard.last > due && quiet < max(4*every, 2*p.overdue())
 	}
@@ -140,11 +140,11 @@ func (p *Path) windows(now int64, s *Summary) []Window {
 
 // ongoing adds the open gap to a window. If the peer's requests still arrive, the gap belongs to the forward direction.
 func (p *Path) ongoing(now int64, s *Summary, w *Window) {
-	if s.Outage.For <= 0 {
+	if s.Downtime.For <= 0 {
 		return
 	}
-	start := p.since(s.Outage.Since)
-	open := s.Outage.For - p.rtt.smoothed - time.Duration(p.stalled(start, now, p.newest.seq))
+	start := p.since(s.Downtime.Since)
+	open := s.Downtime.For - p.rtt.smoothed - time.Duration(p.stalled(start, now, p.newest.seq))
 	if open <= 0 {
 		return
 	}

@@ -212,7 +212,7 @@ func (p *Path) Past(from, to, now time.Time) (Window, Histogram) {
 			w.WorstGap = max(w.WorstGap, time.Duration(g.round-(g.end-p.since(to))))
 		}
 	}
-	if o := p.outage(p.active(t)); o.For > 0 && o.Since.Before(to) {
+	if o := p.downtime(p.active(t)); o.For > 0 && o.Since.Before(to) {
 		start, end := p.since(o.Since), min(p.active(t), p.since(to))
 		w.WorstGap = max(w.WorstGap, time.Duration(end-start-p.stalled(start, end, p.newest.seq))-p.rtt.smoothed)
 	}

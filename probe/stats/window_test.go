@@ -150,11 +150,11 @@ func BenchmarkSummary(b *testing.B) {
 	}
 }
 
-// TestSummaryBeforeTheFirstProbe checks that a new path has no outage.
+// TestSummaryBeforeTheFirstProbe checks that a new path has no downtime.
 func TestSummaryBeforeTheFirstProbe(t *testing.T) {
 	s := New(Config{Start: start, Interval: every}).Summary(start.Add(time.Second))
-	if s.Outage != (Outage{}) || s.Unanswered != 0 {
-		t.Errorf("outage %+v, unanswered %d of a path that sent nothing", s.Outage, s.Unanswered)
+	if s.Downtime != (Downtime{}) || s.Unanswered != 0 {
+		t.Errorf("outage %+v, unanswered %d of a path that sent nothing", s.Downtime, s.Unanswered)
 	}
 }
 
@@ -204,8 +204,8 @@ func TestPast(t *testing.T) {
 	}
 }
 
-// TestPastOfOutage checks that an outage that is longer than the queried period counts with its length at the end of the period, whether it has ended since or not.
-func TestPastOfOutage(t *testing.T) {
+// TestPastOfDowntime checks that a downtime that is longer than the queried period counts with its length at the end of the period, whether it has ended since or not.
+func TestPastOfDowntime(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	p := New(Config{Start: start})
 	from, to := start.Add(time.Minute), start.Add(130*time.Second)

@@ -124,7 +124,7 @@ func TestLossIsNoCut(t *testing.T) {
 	})
 }
 
-func TestShortOutageIsNothing(t *testing.T) {
+func TestShortDowntimeIsNothing(t *testing.T) {
 	watched(t, time.Millisecond, []netip.AddrPort{server}, func(t *testing.T, l *line) {
 		for range 20 {
 			l.lose(0, 20137*time.Millisecond)

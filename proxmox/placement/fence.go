@@ -33,8 +33,8 @@ type Reserve struct {
 	// Tight says that the guests which restart have room only if HA spreads them well.
 	Tight bool
 
-	// Outages has the storages that guests may lose, also those of the remaining nodes.
-	Outages []Outage
+	// StorageLosses has the storages that guests may lose, also those of the remaining nodes.
+	StorageLosses []StorageLoss
 }
 
 // Fence returns what becomes of HA's guests if nodes are lost, and the others keep quorum.
@@ -46,8 +46,8 @@ func (c *Cluster) Reserve(lost []string) Reserve { return c.ReserveAfter(Loss{No
 // ReserveAfter is Reserve for a loss that may include a site or Ceph.
 func (c *Cluster) ReserveAfter(loss Loss) Reserve {
 	r := c.restartsAfter(loss.Nodes)
-	r.Outages = c.Outages(loss)
-	r.mindOutages()
+	r.StorageLosses = c.StorageLosses(loss)
+	r.mindStorageLosses()
 
 	return r
 }

@@ -44,8 +44,8 @@ type Loss struct {
 	Ceph Harm
 }
 
-// Outage is a shared storage that a Loss may take from running guests.
-type Outage struct {
+// StorageLoss is a shared storage that a Loss may take from running guests.
+type StorageLoss struct {
 	Harm Harm
 
 	// Obstacle has the cause, and the name of the storage.
@@ -58,13 +58,13 @@ type Outage struct {
 	Leaving, Staying []string
 }
 
-// Outages returns the storages that running guests may lose, the worst first.
-func (c *Cluster) Outages(loss Loss) []Outage {
-	all := make([]Outage, len(c.Storages))
+// StorageLosses returns the storages that running guests may lose, the worst first.
+func (c *Cluster) StorageLosses(loss Loss) []StorageLoss {
+	all := make([]StorageLoss, len(c.Storages))
 	for i := range c.Storages {
-		all[i] = c.outageOf(&c.Storages[i], loss)
+		all[i] = c.storageLossOf(&c.Storages[i], loss)
 	}
-	if !slices.ContainsFunc(all, func(o Outage) bool { return o.Harm != Unharmed }) {
+	if !slices.ContainsFunc(all, func(o StorageLoss) bool { return o.Harm != Unharmed }) {
 		return nil
 	}
 
@@ -73,16 +73,16 @@ func (c *Cluster) Outages(loss Loss) []Outage {
 		c.passOn(all)
 	}
 
-	all = slices.DeleteFunc(all, func(o Outage) bool { return o.Harm == Unharmed || len(o.Leaving)+len(o.Staying) == 0 })
-	slices.SortStableFunc(all, func(a, b Outage) int { return int(b.Harm - a.Harm) })
+	all = slices.DeleteFunc(all, func(o StorageLoss) bool { return o.Harm == Unharmed || len(o.Leaving)+len(o.Staying) == 0 })
+	slices.SortStableFunc(all, func(a, b StorageLoss) int { return int(b.Harm - a.Harm) })
 
 	return all
 }
 
-// outageOf returns what a loss does to a storage itself.
-func (c *Cluster) outageOf(s *SharedStorage, loss Loss) Outage {
-	outage := func(harm Harm, reason Reason) Outage {
-		return Outage{Harm: harm, Obstacle: Obstacle{Reason: reason, Name: s.Name}}
+// storageLossOf returns what a loss does to a storage itself.
+func (c *Cluster) storageLossOf(s *SharedStorage, loss Loss) StorageLoss {
+	storageLoss := func(harm Harm, reason Reason) StorageLoss {
+		return StorageLoss{Harm: harm, Obstacle: Obstacle{Reason: reason, Name: s.Name}}
 	}
 
 	lost := slices.DeleteFunc(slices.Clone(s.Hosts), func(h Server) bool { return !slices.Contains(loss.Nodes, h.Node) })
@@ -90,13 +90,13 @@ func (c *Cluster) outageOf(s *SharedStorage, loss Loss) Outage {
 
 	switch {
 	case s.Ceph && loss.Ceph != Unharmed:
-		return outage(loss.Ceph, NoCeph)
+		return storageLoss(loss.Ceph, NoCeph)
 	case s.Ceph && s.Unsure:
-		return outage(Unchecked, CephData)
+		return storageLoss(Unchecked, CephData)
 	case s.Ceph:
 
 	case len(lost) > 0:
-		o := outage(MayFail, NoServer)
+		o := storageLoss(MayFail, NoServer)
 		o.Obstacle.Node, o.Server = lost[0].Node, lost[0].Guest
 		if allFound && len(lost) == len(s.Hosts) && !slices.ContainsFunc(lost, c.restarts) {
 			o.Harm = Fails
@@ -105,12 +105,12 @@ func (c *Cluster) outageOf(s *SharedStorage, loss Loss) Outage {
 
 	case allFound:
 	case s.Site != "" && s.Site == loss.Site:
-		return outage(Fails, StorageAtSite)
+		return storageLoss(Fails, StorageAtSite)
 	case s.Site == "" && (s.Unsure || loss.Site != ""):
-		return outage(Unchecked, Unplaced)
+		return storageLoss(Unchecked, Unplaced)
 	}
 
-	return outage(Unharmed, "")
+	return storageLoss(Unharmed, "")
 }
 
 // restarts reports whether a server is a guest that HA tries to start elsewhere.
@@ -118,8 +118,8 @@ func (c *Cluster) restarts(s Server) bool {
 	return s.Guest != "" && slices.ContainsFunc(c.Guests, func(g Group) bool { return g.State == Started && slices.Contains(g.IDs, s.Guest) })
 }
 
-// addUsers gives the outage of each storage the running guests that need it.
-func (c *Cluster) addUsers(all []Outage, lost []string) {
+// addUsers gives the storage loss of each storage the running guests that need it.
+func (c *Cluster) addUsers(all []StorageLoss, lost []string) {
 	homes := make(map[string]string, len(c.Demands))
 	for _, group := range c.Guests {
 		for _, id := range group.IDs {
@@ -146,7 +146,7 @@ func (c *Cluster) addUsers(all []Outage, lost []string) {
 }
 
 // passOn gives each storage whose server is a guest the harm of the storages on which that guest has its disks.
-func (c *Cluster) passOn(all []Outage) {
+func (c *Cluster) passOn(all []StorageLoss) {
 	for i := range c.Storages {
 		s := &c.Storages[i]
 		for _, below := range all {
@@ -165,9 +165,9 @@ func (c *Cluster) passOn(all []Outage) {
 	}
 }
 
-// worstOutages returns for each guest of the lost nodes the first outage that it suffers.
-func worstOutages(all []Outage) map[string]*Outage {
-	worst := map[string]*Outage{}
+// worstStorageLosses returns for each guest of the lost nodes the first storage loss that it suffers.
+func worstStorageLosses(all []StorageLoss) map[string]*StorageLoss {
+	worst := map[string]*StorageLoss{}
 	for i := range slices.Backward(all) {
 		for _, id := range all[i].Leaving {
 			worst[id] = &all[i]
@@ -177,9 +177,9 @@ func worstOutages(all []Outage) map[string]*Outage {
 	return worst
 }
 
-// mindOutages corrects the fates of the guests that need a storage of r.Outages.
-func (r *Reserve) mindOutages() {
-	worst := worstOutages(r.Outages)
+// mindStorageLosses corrects the fates of the guests that need a storage of r.StorageLosses.
+func (r *Reserve) mindStorageLosses() {
+	worst := worstStorageLosses(r.StorageLosses)
 
 	for i := range r.Guests {
 		g := &r.Guests[i]
@@ -199,7 +199,7 @@ func (r *Reserve) mindOutages() {
 // withdrawMoves takes back each promise to move a guest whose storage may stop with the nodes. It would hang on its way, or
 // on its target.
 func (c *Cluster) withdrawMoves(all []Prospect, nodes []string) {
-	worst := worstOutages(c.Outages(Loss{Nodes: nodes}))
+	worst := worstStorageLosses(c.StorageLosses(Loss{Nodes: nodes}))
 
 	for i := range all {
 		p, o := &all[i], worst[all[i].ID]
@@ -223,8 +223,8 @@ func (c *Cluster) withdrawMoves(all []Prospect, nodes []string) {
 	}
 }
 
-// outageWords returns the clause for the obstacle of an Outage, and "" for any other.
-func (o Obstacle) outageWords() string {
+// storageLossWords returns the clause for the obstacle of an StorageLoss, and "" for any other.
+func (o Obstacle) storageLossWords() string {
 	switch o.Reason {
 	case NoServer:
 		return fmt.Sprintf("storage %s needs %s", o.Name, o.Node)

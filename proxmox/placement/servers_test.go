@@ -116,11 +116,11 @@ func TestStopAgainstServers(t *testing.T) {
 	eachWorld(t, func(seed uint64, plain *world, _ bool) {
 		w := withServer(seed, plain)
 		c := w.located()
-		outages := c.Outages(Loss{Nodes: sources})
+		storageLosses := c.StorageLosses(Loss{Nodes: sources})
 
 		for _, p := range c.Stop(sources) {
 			promised := p.Maintenance.Moves() || p.Reboot.Moves() || p.Remedy.To != "" || p.ByHand != nil && p.ByHand.To != ""
-			unchecked := len(outages) > 0 && outages[0].Harm == Unchecked
+			unchecked := len(storageLosses) > 0 && storageLosses[0].Harm == Unchecked
 
 			switch lost := w.guest(p.ID).storage == "nfs" && !w.serves(""); {
 			case lost && promised && !unchecked, !lost && p.Reason == NoServer:
@@ -136,7 +136,7 @@ func TestStopAgainstServers(t *testing.T) {
 	}
 }
 
-func TestOutages(t *testing.T) {
+func TestStorageLosses(t *testing.T) {
 	onN0, onN1 := Server{Node: "n0"}, Server{Node: "n1"}
 
 	for _, test := range []struct {
@@ -173,7 +173,7 @@ func TestOutages(t *testing.T) {
 
 		test.loss.Nodes = []string{"n0"}
 		got := Unharmed
-		for _, o := range c.Outages(test.loss) {
+		for _, o := range c.StorageLosses(test.loss) {
 			if slices.Equal(o.Staying, []string{"vm:3"}) {
 				got = o.Harm
 			}

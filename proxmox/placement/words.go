@@ -42,7 +42,7 @@ var reasonWords = map[Reason]string{
 
 // String returns a clause or a few words, such as "pve4 has no bridge vmbr2" or "passed-through device".
 func (o Obstacle) String() string {
-	if words := o.outageWords(); words != "" {
+	if words := o.storageLossWords(); words != "" {
 		return words
 	}
 	if o.Node == "" {

@@ -21,7 +21,7 @@ type Figures struct {
 	Undirected int             `json:"lost_undirected,omitempty"`
 }
 
-// Stop is an outage of one direction, or of both.
+// Stop is a downtime of one direction, or of both.
 type Stop struct {
 	From      time.Time         `json:"from"`
 	To        time.Time         `json:"to"`
@@ -30,21 +30,21 @@ type Stop struct {
 	Continues bool              `json:"continues,omitempty"` // It had not ended at To.
 }
 
-// Length returns how long the outage lasted.
+// Length returns how long the downtime lasted.
 func (s Stop) Length() time.Duration { return s.To.Sub(s.From) }
 
 // Total counts the packets of one direction.
 type Total struct {
-	Sent      int `json:"sent"`
-	Lost      int `json:"lost"`
-	InOutages int `json:"lost_in_outages"` // In a coarse pair it is 0.
+	Sent        int `json:"sent"`
+	Lost        int `json:"lost"`
+	InDowntimes int `json:"lost_in_outages"` // In a coarse pair it is 0.
 }
 
-// Scattered returns the number of packets lost between the outages.
-func (t Total) Scattered() int { return t.Lost - t.InOutages }
+// Scattered returns the number of packets lost between the downtimes.
+func (t Total) Scattered() int { return t.Lost - t.InDowntimes }
 
-// Loss returns their share of the packets sent between the outages.
-func (t Total) Loss() float64 { return float64(t.Scattered()) / float64(max(t.Sent-t.InOutages, 1)) }
+// Loss returns their share of the packets sent between the downtimes.
+func (t Total) Loss() float64 { return float64(t.Scattered()) / float64(max(t.Sent-t.InDowntimes, 1)) }
 
 // Stopped returns the time in which at least one direction was out.
 func (f Figures) Stopped() (sum time.Duration) {
@@ -61,12 +61,12 @@ func (f Figures) Stopped() (sum time.Duration) {
 	return sum
 }
 
-// outages returns the outages of a way, including one that continues.
-func (w *Way) outages() []Outage {
+// downtimes returns the downtimes of a way, including one that continues.
+func (w *Way) downtimes() []Downtime {
 	if w.Run.long() {
-		return append(slices.Clip(w.Outages), w.Run)
+		return append(slices.Clip(w.Downtimes), w.Run)
 	}
-	return w.Outages
+	return w.Downtimes
 }
 
 // Figures adds up a pair.
@@ -93,12 +93,12 @@ func (p *Pair) Figures() Figures {
 		w := p.ways()[i]
 		sum := w.Sum(first, end)
 		if !p.Coarse {
-			for _, o := range w.outages() {
-				total.InOutages += o.Lost
+			for _, o := range w.downtimes() {
+				total.InDowntimes += o.Lost
 			}
 		}
-		total.Sent = sum.Sent + total.InOutages
-		total.Lost = sum.Lost + total.InOutages
+		total.Sent = sum.Sent + total.InDowntimes
+		total.Lost = sum.Lost + total.InDowntimes
 	}
 
 	for _, lost := range p.Undirected {
@@ -125,7 +125,7 @@ func (p *Pair) Lossy() (first, end int) {
 	return first, end
 }
 
-// span returns the smallest range of bins that has all outages, and all bins that match.
+// span returns the smallest range of bins that has all downtimes, and all bins that match.
 func (p *Pair) span(matches func(b Bin, i int) bool) (first, end int) {
 	first = maxBins + 1
 	for _, w := range p.ways() {
@@ -134,32 +134,32 @@ func (p *Pair) span(matches func(b Bin, i int) bool) (first, end int) {
 				first, end = min(first, i), max(end, i+1)
 			}
 		}
-		for _, o := range w.outages() {
+		for _, o := range w.downtimes() {
 			first, end = min(first, p.BinOf(o.From)), max(end, p.BinOf(o.To.Add(-time.Nanosecond))+1)
 		}
 	}
 	return min(first, end), end
 }
 
-// sameEdge is how far scattered loss next to an outage may move its edge.
+// sameEdge is how far scattered loss next to a downtime may move its edge.
 const sameEdge = 300 * time.Millisecond
 
-// sameCut reports whether the outages of two directions are one: they overlap for most of their time, and their edges differ by
+// sameCut reports whether the downtimes of two directions are one: they overlap for most of their time, and their edges differ by
 // no more than a stall of one host can hide.
-func sameCut(a, b Outage) bool {
+func sameCut(a, b Downtime) bool {
 	common := instants.Earlier(a.To, b.To).Sub(instants.Later(a.From, b.From))
 	apart := max(a.From.Sub(b.From).Abs(), a.To.Sub(b.To).Abs())
 
 	return apart <= sameEdge || apart <= longestHole && 2*common >= max(a.length(), b.length())
 }
 
-// stops combines the outages of both ways.
+// stops combines the downtimes of both ways.
 func (p *Pair) stops() []Stop {
 	stops := []Stop{}
-	back := slices.Clone(p.Back.outages())
+	back := slices.Clone(p.Back.downtimes())
 
-	for _, out := range p.Out.outages() {
-		i := slices.IndexFunc(back, func(b Outage) bool { return sameCut(out, b) })
+	for _, out := range p.Out.downtimes() {
+		i := slices.IndexFunc(back, func(b Downtime) bool { return sameCut(out, b) })
 		if i < 0 {
 			stops = append(stops, p.stop(out, checker.DirectionForward))
 			continue
@@ -176,8 +176,8 @@ func (p *Pair) stops() []Stop {
 	return stops
 }
 
-// stop returns the outage of one way.
-func (p *Pair) stop(o Outage, direction checker.Direction) Stop {
+// stop returns the downtime of one way.
+func (p *Pair) stop(o Downtime, direction checker.Direction) Stop {
 	if o.Presumed {
 		direction = checker.DirectionUnknown
 	}
@@ -188,11 +188,11 @@ func (p *Pair) stop(o Outage, direction checker.Direction) Stop {
 	}
 }
 
-// stopOfBoth returns the outage of both ways. Of two edges it takes the inner one if scattered loss explains their distance.
-func (p *Pair) stopOfBoth(out, back Outage) Stop {
+// stopOfBoth returns the downtime of both ways. Of two edges it takes the inner one if scattered loss explains their distance.
+func (p *Pair) stopOfBoth(out, back Downtime) Stop {
 	tolerance := max(sameEdge, 2*p.Slot.Duration())
 
-	both := Outage{From: instants.Later(out.From, back.From), To: instants.Earlier(out.To, back.To), Presumed: out.Presumed && back.Presumed}
+	both := Downtime{From: instants.Later(out.From, back.From), To: instants.Earlier(out.To, back.To), Presumed: out.Presumed && back.Presumed}
 	if out.From.Sub(back.From).Abs() > tolerance {
 		both.From = instants.Earlier(out.From, back.From)
 	}

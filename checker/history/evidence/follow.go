@@ -87,7 +87,7 @@ func (s Source) Period(c Choice, since time.Time) []Pair {
 type Points func(s history.Series, from, to time.Time, step time.Duration) ([]history.Point, error)
 
 // LongPeriod is Period for a time before the record. It has only the pairs of the reporting node. It takes their counts from
-// the history, and their outages from other pairs: those of incidents, and those of the record.
+// the history, and their downtimes from other pairs: those of incidents, and those of the record.
 func (s Source) LongPeriod(c Choice, since time.Time, points Points, others []Pair) ([]Pair, error) {
 	now := s.Report.At
 	step := history.Step
@@ -122,7 +122,7 @@ func (s Source) LongPeriod(c Choice, since time.Time, points Points, others []Pa
 
 	for k := range pairs {
 		p := &pairs[k]
-		p.adoptOutages(others)
+		p.adoptDowntimes(others)
 		s.noteFacts(p, p.Figures().From, now)
 	}
 	return best(pairs, s.Report.Node.ID, false), nil
@@ -155,8 +155,8 @@ func (p *Pair) fill(points []history.Point) {
 	}
 }
 
-// adoptOutages lists the outages and periods that other pairs with the same addresses have in the period, each once.
-func (p *Pair) adoptOutages(others []Pair) {
+// adoptDowntimes lists the downtimes and periods that other pairs with the same addresses have in the period, each once.
+func (p *Pair) adoptDowntimes(others []Pair) {
 	for k := range others {
 		other := &others[k]
 		if other.From.Address != p.From.Address || other.To.Address != p.To.Address {
@@ -165,10 +165,10 @@ func (p *Pair) adoptOutages(others []Pair) {
 
 		p.adoptPeriods(other)
 		for i, w := range p.ways() {
-			for _, o := range other.ways()[i].outages() {
-				overlaps := func(x Outage) bool { return x.From.Before(o.To) && o.From.Before(x.To) }
-				if o.To.After(p.Begin) && !slices.ContainsFunc(w.Outages, overlaps) {
-					w.Outages = append(w.Outages, o)
+			for _, o := range other.ways()[i].downtimes() {
+				overlaps := func(x Downtime) bool { return x.From.Before(o.To) && o.From.Before(x.To) }
+				if o.To.After(p.Begin) && !slices.ContainsFunc(w.Downtimes, overlaps) {
+					w.Downtimes = append(w.Downtimes, o)
 				}
 			}
 		}

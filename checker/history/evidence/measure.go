@@ -141,10 +141,10 @@ func (s Source) extend(p *Pair, until time.Time) {
 	}
 }
 
-// longestHole is the longest time without data that does not divide an outage.
+// longestHole is the longest time without data that does not divide a downtime.
 const longestHole = 5 * time.Second
 
-// withheld reports whether a slot without data is the beginning of an outage. A node that hears nothing waits for knet before
+// withheld reports whether a slot without data is the beginning of a downtime. A node that hears nothing waits for knet before
 // it calls that a loss, and its bulletins then repeat only the newest part. Had a packet arrived, they would have said so.
 func (s Source) withheld(series *trace.Series, receiver uint32, slot int) bool {
 	longest := int(longestHole / s.Record.Slot)
@@ -158,9 +158,9 @@ func (s Source) withheld(series *trace.Series, receiver uint32, slot int) bool {
 		arrivedBefore = arrivedBefore || v.State == trace.Arrived
 	}
 	next, until := series.Run(end)
-	outageAfter := next.State == trace.Lost && s.Record.At(until-end) >= leastOutage
+	downtimeAfter := next.State == trace.Lost && s.Record.At(until-end) >= leastDowntime
 
-	return arrivedBefore && outageAfter && s.heard(receiver, s.timeOf(end+1).Add(sameEdge))
+	return arrivedBefore && downtimeAfter && s.heard(receiver, s.timeOf(end+1).Add(sameEdge))
 }
 
 // take adds a stretch of equal samples to the way that leads to receiver.
@@ -213,19 +213,19 @@ func (s Source) heard(node uint32, before time.Time) bool {
 	return false
 }
 
-// endRun makes an outage of the newest lost packets, or counts them as scattered loss.
+// endRun makes a downtime of the newest lost packets, or counts them as scattered loss.
 func (p *Pair) endRun(w *Way) {
 	run := w.Run
-	w.Run = Outage{}
+	w.Run = Downtime{}
 
 	if run.long() {
-		w.Outages = append(w.Outages, run)
-		if len(w.Outages) <= maxOutages {
+		w.Downtimes = append(w.Downtimes, run)
+		if len(w.Downtimes) <= maxDowntimes {
 			return
 		}
 
-		run = slices.MinFunc(w.Outages, func(a, b Outage) int { return a.Lost - b.Lost })
-		w.Outages = slices.DeleteFunc(w.Outages, func(o Outage) bool { return o == run })
+		run = slices.MinFunc(w.Downtimes, func(a, b Downtime) int { return a.Lost - b.Lost })
+		w.Downtimes = slices.DeleteFunc(w.Downtimes, func(o Downtime) bool { return o == run })
 		w.Unlisted++
 	}
 	p.count(w, run.From, run.To, Bin{Sent: run.Lost, Lost: run.Lost})

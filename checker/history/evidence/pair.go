@@ -31,8 +31,8 @@ type Pair struct {
 	// Reflector means that the second end only answers. While nothing reaches it, the way back is not tested.
 	Reflector bool `json:"reflector,omitempty"`
 
-	// Coarse means that the pair comes from the history. Its bins then include the packets lost in outages, and only the
-	// outages of incidents are listed.
+	// Coarse means that the pair comes from the history. Its bins then include the packets lost in downtimes, and only the
+	// downtimes of incidents are listed.
 	Coarse     bool  `json:"coarse,omitempty"`
 	Undirected []int `json:"undirected,omitempty"` // With Coarse, these probes of each bin were lost in an unknown direction.
 
@@ -67,14 +67,14 @@ type Large struct {
 
 // Way is one direction of a Pair.
 type Way struct {
-	Bins     []Bin    `json:"bins"`               // They count the packets outside of Outages and Run.
-	Outages  []Outage `json:"outages,omitempty"`  // The oldest is first.
-	Unlisted int      `json:"unlisted,omitempty"` // So many short outages did not fit, and count in Bins.
-	Run      Outage   `json:"run,omitzero"`       // The newest packets were lost. They may become an outage.
+	Bins      []Bin      `json:"bins"`               // They count the packets outside of Downtimes and Run.
+	Downtimes []Downtime `json:"outages,omitempty"`  // The oldest is first.
+	Unlisted  int        `json:"unlisted,omitempty"` // So many short downtimes did not fit, and count in Bins.
+	Run       Downtime   `json:"run,omitzero"`       // The newest packets were lost. They may become a downtime.
 }
 
-// Outage is a run of lost packets.
-type Outage struct {
+// Downtime is a run of lost packets.
+type Downtime struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 	Lost int       `json:"lost"`
@@ -83,18 +83,18 @@ type Outage struct {
 	Presumed bool `json:"presumed,omitempty"`
 }
 
-func (o Outage) length() time.Duration { return o.To.Sub(o.From) }
+func (o Downtime) length() time.Duration { return o.To.Sub(o.From) }
 
-// A run of lost packets is an outage if it has this length and this many packets. Random loss of 30 % causes one in about
+// A run of lost packets is a downtime if it has this length and this many packets. Random loss of 30 % causes one in about
 // three hours.
 const (
-	leastOutage  = 500 * time.Millisecond
-	leastPackets = 5
+	leastDowntime = 500 * time.Millisecond
+	leastPackets  = 5
 )
 
-// long reports whether a run is an outage.
-func (o Outage) long() bool {
-	return o.Lost >= leastPackets && o.length().Round(10*time.Millisecond) >= leastOutage
+// long reports whether a run is a downtime.
+func (o Downtime) long() bool {
+	return o.Lost >= leastPackets && o.length().Round(10*time.Millisecond) >= leastDowntime
 }
 
 // Bin counts the packets of one Step. In JSON it is a list of its four numbers, because a sheet has thousands.
@@ -137,9 +137,9 @@ func (w *Way) Sum(first, end int) (sum Bin) {
 
 // Limits of a Pair, which keep it below 60 KB as JSON.
 const (
-	maxBins    = 240
-	maxOutages = 100
-	maxPeriods = 40
+	maxBins      = 240
+	maxDowntimes = 100
+	maxPeriods   = 40
 )
 
 // Check returns an error if no agent can have made the pair. Other methods require a pair that passes.
@@ -155,7 +155,7 @@ func (p *Pair) Check() error {
 func (p Pair) clone() Pair {
 	for _, w := range p.ways() {
 		w.Bins = slices.Clone(w.Bins)
-		w.Outages = slices.Clone(w.Outages)
+		w.Downtimes = slices.Clone(w.Downtimes)
 	}
 	return p
 }
@@ -169,7 +169,7 @@ func (p *Pair) lost() (n int) {
 		if p.Coarse {
 			continue
 		}
-		for _, o := range w.Outages {
+		for _, o := range w.Downtimes {
 			n += o.Lost
 		}
 	}

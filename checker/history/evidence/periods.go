@@ -69,19 +69,19 @@ func (p *Pair) periodsIn(from, to time.Time) []period.Period {
 }
 
 // Loss returns the share of the packets that each direction has lost in the worst period. Without one it is that of the whole time,
-// outside of outages. varies is true if other periods have clearly lost less.
+// outside of downtimes. varies is true if other periods have clearly lost less.
 func (f *Figures) Loss() (out, back float64, varies bool) {
 	worst, found := period.Worst(f.Periods)
 	if !found {
 		return f.Out.Loss(), f.Back.Loss(), false
 	}
 
-	whole := period.Count{Lost: uint64(f.Out.Scattered() + f.Back.Scattered()), Sent: uint64(f.Out.Sent - f.Out.InOutages + f.Back.Sent - f.Back.InOutages)}
+	whole := period.Count{Lost: uint64(f.Out.Scattered() + f.Back.Scattered()), Sent: uint64(f.Out.Sent - f.Out.InDowntimes + f.Back.Sent - f.Back.InDowntimes)}
 
 	return worst.Out.Ratio(), worst.Back.Ratio(), whole.Differs(period.Count{Lost: worst.Out.Lost + worst.Back.Lost, Sent: worst.Out.Sent + worst.Back.Sent})
 }
 
-// lossSpan returns the time of the lossy periods and the outages. The fault may have begun with a delay, and may end with one.
+// lossSpan returns the time of the lossy periods and the downtimes. The fault may have begun with a delay, and may end with one.
 func (f *Figures) lossSpan() (from, to time.Time) {
 	lossy := slices.DeleteFunc(slices.Clone(f.Periods), func(p period.Period) bool { return !isLossy(p) })
 	if len(lossy) == 0 {

@@ -1,5 +1,5 @@
 // Package evidence has the evidence about a faulty path that a provider needs: both addresses, the time and direction of each
-// outage, the packets sent and lost each way, and the routers before and during the fault. It is pure.
+// downtime, the packets sent and lost each way, and the routers before and during the fault. It is pure.
 //
 // The record of all paths (package trace) reaches back an hour, and an incident can last for weeks. So a Pair takes the
 // record piece by piece, and keeps sums of a fixed size.
@@ -27,14 +27,14 @@ type Report struct {
 }
 
 // LimitToFault makes the figures of the pairs cover the time of the incident's fault, as the list and the messages have it.
-// The pairs reach further, and may have stray losses and the outages of other incidents there.
+// The pairs reach further, and may have stray losses and the downtimes of other incidents there.
 func (s *Report) LimitToFault() {
 	if i := s.Incident; i.Period.To.IsZero() && !i.Ended.IsZero() { // Release 0.6 has stored only the times of the alert.
 		return
 	}
 
 	from, to := incident.Span(s.Incident)
-	outside := func(o Outage) bool { return o.To.Before(from) || o.From.After(to) }
+	outside := func(o Downtime) bool { return o.To.Before(from) || o.From.After(to) }
 
 	s.Pairs = slices.Clone(s.Pairs)
 	for k := range s.Pairs {
@@ -43,8 +43,8 @@ func (s *Report) LimitToFault() {
 		p.faultFrom, p.faultTo = from, to
 
 		for _, w := range p.ways() {
-			if w.Outages = slices.DeleteFunc(w.Outages, outside); outside(w.Run) {
-				w.Run = Outage{}
+			if w.Downtimes = slices.DeleteFunc(w.Downtimes, outside); outside(w.Run) {
+				w.Run = Downtime{}
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func (s *Report) Show(c Choice) bool {
 	return true
 }
 
-// maxPairs is the number of pairs on a sheet. More of them would repeat the same outages.
+// maxPairs is the number of pairs on a sheet. More of them would repeat the same downtimes.
 const maxPairs = 6
 
 // best returns the pairs that show a fault best, the best first. Of those that lost much, it prefers the pairs of the node

@@ -67,13 +67,13 @@ func (c *scene) follow(t *testing.T, piece time.Duration) (pairs []Pair) {
 	return pairs
 }
 
-// TestCounts: a pair has the packets and outages of a generated record, in whatever pieces it took them.
+// TestCounts: a pair has the packets and downtimes of a generated record, in whatever pieces it took them.
 func TestCounts(t *testing.T) {
 	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		c := newScene()
 
-		var lost, inOutages [2]int
+		var lost, inDowntimes [2]int
 		for range 1 + random.IntN(60) {
 			c.add(1+random.IntN(400), trace.Arrived, trace.Arrived)
 
@@ -85,7 +85,7 @@ func TestCounts(t *testing.T) {
 					lost[way] += slots
 				}
 				if state == trace.Lost && slots >= 10 {
-					inOutages[way] += slots
+					inDowntimes[way] += slots
 				}
 			}
 		}
@@ -94,7 +94,7 @@ func TestCounts(t *testing.T) {
 		whole := c.follow(t, time.Hour)[0].Figures()
 		sent := int(whole.To.Sub(whole.From) / slot)
 		for way, got := range []Total{whole.Out, whole.Back} {
-			if want := (Total{Sent: sent, Lost: lost[way], InOutages: inOutages[way]}); got != want {
+			if want := (Total{Sent: sent, Lost: lost[way], InDowntimes: inDowntimes[way]}); got != want {
 				t.Errorf("seed %d, way %d: %+v, want %+v", seed, way, got, want)
 			}
 		}
@@ -163,7 +163,7 @@ func TestReflector(t *testing.T) {
 	}
 }
 
-// TestUnknownIsNoLoss: a time without data is neither an outage nor a proof of health.
+// TestUnknownIsNoLoss: a time without data is neither a downtime nor a proof of health.
 func TestUnknownIsNoLoss(t *testing.T) {
 	c := newScene()
 	c.add(100, trace.Arrived, trace.Arrived)
@@ -173,7 +173,7 @@ func TestUnknownIsNoLoss(t *testing.T) {
 
 	s := Report{Incident: &c.incident, Pairs: c.follow(t, 5*time.Second)}
 	f := s.Pairs[0].Figures()
-	if len(f.Stops) != 2 || f.Stops[0].Continues || !f.Stops[1].Continues || f.Out != (Total{Sent: 140, Lost: 140, InOutages: 140}) {
+	if len(f.Stops) != 2 || f.Stops[0].Continues || !f.Stops[1].Continues || f.Out != (Total{Sent: 140, Lost: 140, InDowntimes: 140}) {
 		t.Errorf("%+v", f)
 	}
 	if method := s.Method(); !strings.Contains(method, "30 s of the period were not measured") {
@@ -181,11 +181,11 @@ func TestUnknownIsNoLoss(t *testing.T) {
 	}
 }
 
-// TestOneCutIsOneOutage: a host that stalls as a cut begins moves the edge of one direction. Other outages stay apart.
-func TestOneCutIsOneOutage(t *testing.T) {
+// TestOneCutIsOneDowntime: a host that stalls as a cut begins moves the edge of one direction. Other downtimes stay apart.
+func TestOneCutIsOneDowntime(t *testing.T) {
 	for name, test := range map[string]struct {
 		onlyOut, both int // slots
-		outages       int
+		downtimes     int
 		stopped       time.Duration
 	}{
 		"scattered loss": {3, 490, 1, 490 * slot},
@@ -199,8 +199,8 @@ func TestOneCutIsOneOutage(t *testing.T) {
 		c.add(test.both, trace.Lost, trace.Lost)
 		c.add(100, trace.Arrived, trace.Arrived)
 
-		if f := c.follow(t, 5*time.Second)[0].Figures(); len(f.Stops) != test.outages || f.Stopped() != test.stopped {
-			t.Errorf("%s: %+v, want %d with %v in all", name, f.Stops, test.outages, test.stopped)
+		if f := c.follow(t, 5*time.Second)[0].Figures(); len(f.Stops) != test.downtimes || f.Stopped() != test.stopped {
+			t.Errorf("%s: %+v, want %d with %v in all", name, f.Stops, test.downtimes, test.stopped)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (l *Listener) Listen(r *checker.Report) (silences []Silence, next time.Dura
 		p := &r.Paths[i]
 		key := peerLink{p.Peer.ID, p.Link}
 		was, waiting := l.open[key]
-		is := openSilence{since: p.Outage, seen: r.At, lostOut: p.Total.LostForward, lostBack: p.Total.LostBackward}
+		is := openSilence{since: p.Downtime, seen: r.At, lostOut: p.Total.LostForward, lostBack: p.Total.LostBackward}
 
 		ended := waiting && !is.since.Equal(was.since)
 		counted := is.lostOut != was.lostOut || is.lostBack != was.lostBack
@@ -108,7 +108,7 @@ func (s Source) corrected(p *Pair, series *trace.Series, first, end int) *trace.
 
 		// Corrected losses are spread out, so a longer run is a presumed one.
 		if run := p.Out.Run; from < first && run.Lost > 1 {
-			p.Out.Run = Outage{}
+			p.Out.Run = Downtime{}
 			p.count(&p.Out, run.From, run.To, Bin{Sent: run.Lost, Lost: x.lostOf(first - from)})
 		}
 
@@ -124,21 +124,21 @@ func (s Source) corrected(p *Pair, series *trace.Series, first, end int) *trace.
 	return series.With(truth)
 }
 
-// confirm marks the presumed outages of a silence as certain if their packets did not arrive. It drops an outage of a
+// confirm marks the presumed downtimes of a silence as certain if their packets did not arrive. It drops a downtime of a
 // reflector's way back if the reflector had nothing to answer.
 func (p *Pair) confirm(x Silence) {
-	// Scattered loss may prolong an outage in the record.
-	during := func(o Outage) bool { return o.From.Sub(x.Since).Abs() < time.Second }
-	mostOf := func(o Outage, lost int) bool { return during(o) && 10*lost >= 9*o.Lost }
+	// Scattered loss may prolong a downtime in the record.
+	during := func(o Downtime) bool { return o.From.Sub(x.Since).Abs() < time.Second }
+	mostOf := func(o Downtime, lost int) bool { return during(o) && 10*lost >= 9*o.Lost }
 
 	for way, lost := range []int{x.LostOut, x.LostBack} {
-		outages := p.ways()[way].Outages
-		for i := range outages {
-			outages[i].Presumed = outages[i].Presumed && !mostOf(outages[i], lost)
+		downtimes := p.ways()[way].Downtimes
+		for i := range downtimes {
+			downtimes[i].Presumed = downtimes[i].Presumed && !mostOf(downtimes[i], lost)
 		}
 	}
 
 	if p.Reflector {
-		p.Back.Outages = slices.DeleteFunc(p.Back.Outages, func(o Outage) bool { return o.Presumed && mostOf(o, x.LostOut) })
+		p.Back.Downtimes = slices.DeleteFunc(p.Back.Downtimes, func(o Downtime) bool { return o.Presumed && mostOf(o, x.LostOut) })
 	}
 }

@@ -23,10 +23,10 @@ func Title(i *checker.Incident) string {
 	return view.Incident(&told).Title
 }
 
-// leastScattered is the number of packets lost between outages that deserves a sentence.
+// leastScattered is the number of packets lost between downtimes that deserves a sentence.
 const leastScattered = 3
 
-// Lossy reports whether a direction lost more than a stray packet between its outages.
+// Lossy reports whether a direction lost more than a stray packet between its downtimes.
 func (t Total) Lossy() bool { return t.Scattered() >= leastScattered }
 
 // Headline says in one sentence what happened.
@@ -55,7 +55,7 @@ func (s *Report) Headline() string {
 	loss := p.lossClause(&f)
 	switch {
 	case loss != "" && len(f.Stops) > 0:
-		return fmt.Sprintf("%s. %s outside of that time.", outages(&f), loss)
+		return fmt.Sprintf("%s. %s outside of that time.", downtimes(&f), loss)
 	case loss != "":
 		return loss + "."
 	case len(f.Stops) > 0:
@@ -68,7 +68,7 @@ func (s *Report) Headline() string {
 	return fmt.Sprintf("The path between %s and %s lost %s.", a, b, format.Count(f.Out.Lost+f.Back.Lost+f.Undirected, "packet"))
 }
 
-// lossClause describes the loss between the outages. It is empty if there was none to speak of.
+// lossClause describes the loss between the downtimes. It is empty if there was none to speak of.
 func (p *Pair) lossClause(f *Figures) string {
 	a, b := p.From.Address, p.To.Address
 	lostOut, lostBack, varies := f.Loss()
@@ -91,8 +91,8 @@ func (p *Pair) lossClause(f *Figures) string {
 	return ""
 }
 
-// outages counts the outages, and gives their length.
-func outages(f *Figures) string {
+// downtimes counts the downtimes, and gives their length.
+func downtimes(f *Figures) string {
 	switch {
 	case len(f.Stops) > 1:
 		return fmt.Sprintf("%d outages, %s in all", len(f.Stops), Length(f.Stopped()))
@@ -102,7 +102,7 @@ func outages(f *Figures) string {
 	return "An outage of " + Length(f.Stopped())
 }
 
-// stopSentence describes outages without other loss.
+// stopSentence describes downtimes without other loss.
 func (p *Pair) stopSentence(f *Figures) string {
 	first := f.Stops[0]
 	alike := !slices.ContainsFunc(f.Stops, func(s Stop) bool { return s.Direction != first.Direction || s.Presumed })
@@ -153,12 +153,12 @@ func (s *Report) Lead() string {
 	}
 
 	if len(f.Stops) > 0 && p.lossClause(&f) != "" {
-		outages := format.Plural(len(f.Stops), "outage", "outages")
+		downtimes := format.Plural(len(f.Stops), "outage", "outages")
 		length := Length(f.Stopped())
 		if slices.ContainsFunc(f.Stops, func(x Stop) bool { return x.Continues }) {
 			length = "at least " + length
 		}
-		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", outages, length))
+		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", downtimes, length))
 	}
 	if s.Incident != nil && s.Incident.Period.Lasts {
 		sentences = append(sentences, "The fault has not ended.")
@@ -234,7 +234,7 @@ func (s *Report) Method() string {
 	if p.Coarse {
 		text += " The list has the outages of incidents and of the last hour."
 	}
-	text += fmt.Sprintf(" An outage is %s or more without a packet.", Length(leastOutage))
+	text += fmt.Sprintf(" An outage is %s or more without a packet.", Length(leastDowntime))
 	text += fmt.Sprintf(" Times are by the clock of %s, to %s.", s.Node.Name, Length(2*p.Slot.Duration()))
 
 	if slices.ContainsFunc(f.Stops, func(x Stop) bool { return x.Presumed || x.Direction == checker.DirectionUnknown }) {
@@ -260,14 +260,14 @@ func (p *Pair) Summary() string {
 		return loss
 	}
 
-	outages := fmt.Sprintf("100 %% lost in %s of %s", format.Count(len(f.Stops), "outage"), Length(f.Stopped()))
+	downtimes := fmt.Sprintf("100 %% lost in %s of %s", format.Count(len(f.Stops), "outage"), Length(f.Stopped()))
 	if p.lossClause(&f) == "" {
-		return outages
+		return downtimes
 	}
-	return outages + "; otherwise " + loss
+	return downtimes + "; otherwise " + loss
 }
 
-// Words describes the direction of an outage, given the names of the first and the second end of its pair.
+// Words describes the direction of a downtime, given the names of the first and the second end of its pair.
 func (s Stop) Words(from, to string) string {
 	text := s.Direction.String()
 	switch s.Direction {
@@ -314,7 +314,7 @@ func Times(n int) string {
 	return strconv.Itoa(n) + " times"
 }
 
-// Length formats the length of an outage: in seconds with up to two decimals, unless it is very long.
+// Length formats the length of a downtime: in seconds with up to two decimals, unless it is very long.
 func Length(d time.Duration) string {
 	if d >= 10*time.Minute {
 		return format.Time(d)

@@ -37,7 +37,7 @@ type Line struct {
 
 	cost cost
 
-	// harm is the time that its lost and late packets and its outages add up to.
+	// harm is the time that its lost and late packets and its downtimes add up to.
 	harm time.Duration
 }
 
@@ -50,7 +50,7 @@ type peak struct {
 }
 
 const (
-	// A path that has no answer for this long has an outage, or the agent at its other end does not run.
+	// A path that has no answer for this long has a downtime, or the agent at its other end does not run.
 	leastSilence = time.Second
 
 	// A packet is late if its round trip takes this much longer than the shortest.
@@ -142,7 +142,7 @@ func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 		l.Name = fmt.Sprintf("link %d to site %s", p.Link, l.line.site)
 	}
 
-	l.Chart.Outages = in.outagesOf(incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), c.From)
+	l.Chart.Downtimes = in.downtimesOf(incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), c.From)
 
 	for k, loss := range l.Chart.Losses() {
 		x := &l.Chart.Points[k]
@@ -152,7 +152,7 @@ func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 		l.harm += time.Duration(loss * float64(x.Length))
 	}
 
-	for _, o := range l.Chart.Outages {
+	for _, o := range l.Chart.Downtimes {
 		l.harm += o.Length
 	}
 	l.cost = costOf(in.Incidents, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), c.From)
@@ -200,14 +200,14 @@ func probesInSilence(p *history.Point) uint64 {
 	return min(p.Lost, p.Sent, uint64(float64(p.Sent)*float64(p.WorstGap)/float64(p.Length))+2)
 }
 
-// outagesOf returns the longest silence of each cut of a path since an instant.
-func (in Input) outagesOf(path incident.Path, begin time.Time) (all []chart.Outage) {
+// downtimesOf returns the longest silence of each cut of a path since an instant.
+func (in Input) downtimesOf(path incident.Path, begin time.Time) (all []chart.Downtime) {
 	for k := range in.Incidents {
 		i := &in.Incidents[k]
 		from, to := incident.Span(i)
 
 		if i.Cause == incident.Cut && i.Place.Concerns(path) && i.WorstGap.Duration() >= leastSilence && to.After(begin) {
-			all = append(all, chart.Outage{At: from.In(in.Report.At.Location()), Length: min(i.WorstGap.Duration(), to.Sub(from))})
+			all = append(all, chart.Downtime{At: from.In(in.Report.At.Location()), Length: min(i.WorstGap.Duration(), to.Sub(from))})
 		}
 	}
 

@@ -31,7 +31,7 @@ func (all Lines) Answer() string {
 func (all Lines) Key() chart.Smoke {
 	key := chart.Smoke{TokenLosses: all[0].Chart.TokenLosses, Changes: all[0].Chart.Changes}
 	for k := range all {
-		key.Outages = append(key.Outages, all[k].Chart.Outages...)
+		key.Downtimes = append(key.Downtimes, all[k].Chart.Downtimes...)
 	}
 
 	return key
@@ -52,7 +52,7 @@ func (l Line) Summary() string {
 	return "It was never down, lossy or delayed."
 }
 
-// faults words the loss, the outages and the delay of a line that has had any of them.
+// faults words the loss, the downtimes and the delay of a line that has had any of them.
 func (l Line) faults() string {
 
 	var clauses []string
@@ -60,11 +60,11 @@ func (l Line) faults() string {
 		clauses = append(clauses, fmt.Sprintf("lost %s of its packets at worst, %s", format.Loss(p.loss), periodText(p.begin, p.length)))
 	}
 
-	if outages := l.Chart.Outages; len(outages) > 0 {
-		longest := slices.MaxFunc(outages, func(a, b chart.Outage) int { return cmp.Compare(a.Length, b.Length) })
+	if downtimes := l.Chart.Downtimes; len(downtimes) > 0 {
+		longest := slices.MaxFunc(downtimes, func(a, b chart.Downtime) int { return cmp.Compare(a.Length, b.Length) })
 		text := fmt.Sprintf("carried nothing for %s on %s", format.Round(longest.Length), longest.At.Format("2 January at 15:04"))
-		if len(outages) > 1 {
-			text += fmt.Sprintf(" (the longest of %d outages)", len(outages))
+		if len(downtimes) > 1 {
+			text += fmt.Sprintf(" (the longest of %d outages)", len(downtimes))
 		}
 		clauses = append(clauses, text)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // TestLostWhileAway checks that probes to a stopped agent are no loss, even if they are judged after its return. A
-// forecast would take them for the end of an outage as long as its absence.
+// forecast would take them for the end of a downtime as long as its absence.
 func TestLostWhileAway(t *testing.T) {
 	begin := time.Now()
 	r := New(begin, Config{}, "test", minSlot)

@@ -44,7 +44,7 @@ func lossConfirmed(f *Facts, here []uint32, node uint32) bool {
 func (p *Peer) mayReturn() bool {
 	return p.Heard && !p.Out || slices.ContainsFunc(p.Paths, func(path *Path) bool {
 		summary := &path.Obs.Summary
-		silentAgain := summary.Outage.Since.Sub(path.Since) > backIntervals*path.Interval
+		silentAgain := summary.Downtime.Since.Sub(path.Since) > backIntervals*path.Interval
 		answered := silentAgain || !path.State.backAt.IsZero()
 
 		return path.Out && answered || path.Loss.Matters()

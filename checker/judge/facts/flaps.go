@@ -24,9 +24,9 @@ type unprobedFlaps struct {
 // Two flaps in a row keep a link down for less than flapsLast token timeouts.
 const flapsLast = 1.5
 
-// readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show an outage elsewhere.
+// readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show a downtime elsewhere.
 func readUnprobedFlaps(f *Facts, paths []*Path) {
-	outage := newOutage(f, paths)
+	downtime := newDowntime(f, paths)
 	expected := slices.ContainsFunc(paths, func(p *Path) bool { return p.State.Flaps.seen != nil })
 
 	for _, p := range paths {
@@ -35,7 +35,7 @@ func readUnprobedFlaps(f *Facts, paths []*Path) {
 			continue
 		}
 
-		p.Flapping = !outage && p.mayFlap(f, expected)
+		p.Flapping = !downtime && p.mayFlap(f, expected)
 		p.countFlaps(f)
 		if p.Flapping {
 			p.Knet = checker.KnetConnected
@@ -43,8 +43,8 @@ func readUnprobedFlaps(f *Facts, paths []*Path) {
 	}
 }
 
-// newOutage reports whether the probes of a path have just shown an outage.
-func newOutage(f *Facts, paths []*Path) bool {
+// newDowntime reports whether the probes of a path have just shown a downtime.
+func newDowntime(f *Facts, paths []*Path) bool {
 	return slices.ContainsFunc(paths, func(p *Path) bool { return p.LongOut && !p.Unprobed() && p.Gap < 2*f.Token })
 }
 
@@ -117,7 +117,7 @@ func peerMayFlap(f *Facts, theirs *mesh.Path, since time.Time) bool {
 	}
 	justDown := since.Sub(f.Started) > MaxBulletinAge && f.Ago(since) < f.Share(flapsLast)
 
-	return justDown && slices.ContainsFunc(f.Paths, upHere) && !newOutage(f, f.Paths)
+	return justDown && slices.ContainsFunc(f.Paths, upHere) && !newDowntime(f, f.Paths)
 }
 
 // withLinkUp returns a copy of the bulletin in which knet uses the path with that index.

@@ -50,7 +50,7 @@ func (p *Path) followKnet(link *corosync.LinkStatus, readAt time.Time) {
 	m.downCount = link.DownCount
 }
 
-// knetOutlasts reports whether knet still had the link up at readAt, although it had the time to detect an outage
+// knetOutlasts reports whether knet still had the link up at readAt, although it had the time to detect a downtime
 // that began at since.
 func (p *Path) knetOutlasts(since, readAt time.Time) bool {
 	return p.Knet == checker.KnetConnected && !readAt.Before(since.Add(p.detect))

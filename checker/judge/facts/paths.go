@@ -24,8 +24,8 @@ type Path struct {
 	Heard       bool          // An answer was ever received.
 	Out         bool          // Two probes or more in a row are overdue, or nothing can be sent.
 	LongOut     bool          // It has been out for longer than is certainly safe.
-	Since       time.Time     // When the outage began.
-	Gap         time.Duration // How long the outage has lasted.
+	Since       time.Time     // When the downtime began.
+	Gap         time.Duration // How long the downtime has lasted.
 	Direction   checker.Direction
 	HostStalled bool // Probes are overdue, but this host stalled or cannot probe.
 	byChance    bool // If probes are overdue, loss explains that.
@@ -34,12 +34,12 @@ type Path struct {
 	Knet     checker.KnetState
 	Flapping bool // It counts as connected, although it is down for a moment: see flaps.go.
 	Downs    uint64
-	detect   time.Duration // The longest time from the start of an outage until knet takes the link down.
+	detect   time.Duration // The longest time from the start of a downtime until knet takes the link down.
 
 	// These need the reachability of the peer, so readPeers sets them.
-	Excused excuse
-	Outage  bool // It is out, and nothing but the path explains that.
-	Status  checker.PathState
+	Excused  excuse
+	Downtime bool // It is out, and nothing but the path explains that.
+	Status   checker.PathState
 	pathQuality
 
 	// Rise is zero unless its round trips are raised.
@@ -52,12 +52,12 @@ type pathReaderState struct {
 	Link int
 
 	Out            bool
-	OutSince       time.Time         // When the present outage began.
-	direction      checker.Direction // The direction of the outage, as last seen.
+	OutSince       time.Time         // When the present downtime began.
+	direction      checker.Direction // The direction of the downtime, as last seen.
 	directionSince time.Time
-	received       uint64    // In an outage, the number of answers when the path was last certainly out.
-	backAt         time.Time // In an outage, since when answers arrive again, too few so far to end it.
-	Recovered      time.Time `json:"-"` // When the last outage ended.
+	received       uint64    // In a downtime, the number of answers when the path was last certainly out.
+	backAt         time.Time // In a downtime, since when answers arrive again, too few so far to end it.
+	Recovered      time.Time `json:"-"` // When the last downtime ended.
 	ErrSince       time.Time `json:"-"` // Since when nothing can be sent.
 	stalledSince   time.Time // Since when silence is attributed to this host's own stalls.
 	silentUntil    time.Time // When the last silence ended that was not the path's fault. Older windows do not count.
@@ -65,7 +65,7 @@ type pathReaderState struct {
 	fullAt         time.Time // When its queue was last full.
 	passingAt      time.Time // When it was so without being a fault.
 	refilledAt     time.Time // When it last became a fault again after a short pause.
-	cutWhileFullAt time.Time // When it was last in an outage that began during that fault.
+	cutWhileFullAt time.Time // When it was last in a downtime that began during that fault.
 	stutter        stutterState
 	queue          queueState
 	overflow       overflowState
@@ -137,8 +137,8 @@ func (p *Path) compare(node uint32, link int) int {
 	return cmp.Compare(p.Obs.Link, link)
 }
 
-// confirmFor is how long the silence on a path must last after the start of an agent to be the outage that an earlier
-// run has seen. Otherwise a few lost packets before and after a restart would look like a long outage.
+// confirmFor is how long the silence on a path must last after the start of an agent to be the downtime that an earlier
+// run has seen. Otherwise a few lost packets before and after a restart would look like a long downtime.
 const confirmFor = 500 * time.Millisecond
 
 // readProbes reads the path from its probes alone.
@@ -166,14 +166,14 @@ func (p *Path) readProbes(f *Facts) {
 		m.ErrSince = f.Now
 	}
 
-	p.findOutage(f)
+	p.findDowntime(f)
 	p.steadyDirection(f)
 
 	seenByEarlierRun := p.Out && p.Since.Before(f.Started)
 	if seenByEarlierRun && s.Total.Received > 0 {
 		p.Since = f.Started
 	}
-	p.recordOutage(f.Now)
+	p.recordDowntime(f.Now)
 	if seenByEarlierRun && f.Ago(f.Started) < confirmFor {
 		p.Since = f.Started
 	}
@@ -182,8 +182,8 @@ func (p *Path) readProbes(f *Facts) {
 	p.LongOut = p.Out && p.Gap >= f.WarnAfter(p.Interval)
 }
 
-// findOutage decides whether the path is out, or whether a stall of this host hides its state.
-func (p *Path) findOutage(f *Facts) {
+// findDowntime decides whether the path is out, or whether a stall of this host hides its state.
+func (p *Path) findDowntime(f *Facts) {
 	s, m := &p.Obs.Summary, p.State
 	overdue := s.Unanswered >= 2
 
@@ -196,25 +196,25 @@ func (p *Path) findOutage(f *Facts) {
 		if p.Heard && delivers(s.Backward, p.Interval) {
 			p.Direction = checker.DirectionForward
 		}
-		if !s.Outage.Since.IsZero() {
-			p.Since = instants.Earlier(p.Since, s.Outage.Since)
+		if !s.Downtime.Since.IsZero() {
+			p.Since = instants.Earlier(p.Since, s.Downtime.Since)
 		}
 
-	case !p.Obs.Blind && !s.Outage.HostPaused && p.byChance:
+	case !p.Obs.Blind && !s.Downtime.HostPaused && p.byChance:
 
 	case wasOut && p.stillOut(f):
 		p.setOut(m.OutSince, checker.DirectionUnknown)
-		if overdue && !s.Outage.HostPaused {
+		if overdue && !s.Downtime.HostPaused {
 			p.Direction = deadDirection(s, p.Interval)
 		}
 
-	case p.Obs.Blind, overdue && s.Outage.HostPaused:
+	case p.Obs.Blind, overdue && s.Downtime.HostPaused:
 		p.HostStalled = true
-		m.stalledSince = cmp.Or(m.stalledSince, s.Outage.Since, f.Now)
+		m.stalledSince = cmp.Or(m.stalledSince, s.Downtime.Since, f.Now)
 
 	case overdue && p.Heard:
 		// On a slow path, answers arrive for a whole round trip after the first missing probe was sent.
-		sent := cmp.Or(s.Outage.Since, f.Now.Add(-s.Outage.For))
+		sent := cmp.Or(s.Downtime.Since, f.Now.Add(-s.Downtime.For))
 		p.setOut(instants.Later(sent, s.LastReply), deadDirection(s, p.Interval))
 	}
 
@@ -230,14 +230,14 @@ func (p *Path) setOut(since time.Time, direction checker.Direction) {
 	p.Direction = direction
 }
 
-// An outage ends after backAnswers answers in a row over at least backIntervals intervals. A single reply during a
+// A downtime ends after backAnswers answers in a row over at least backIntervals intervals. A single reply during a
 // blackout does not end it.
 const (
 	backAnswers   = 3
 	backIntervals = 3
 )
 
-// stillOut counts the answers on a path that was out, and reports whether they are too few to end the outage. Silence
+// stillOut counts the answers on a path that was out, and reports whether they are too few to end the downtime. Silence
 // attributed to a stall of this host does not prove that the path works.
 func (p *Path) stillOut(f *Facts) bool {
 	s, m := &p.Obs.Summary, p.State
@@ -254,8 +254,8 @@ func (p *Path) stillOut(f *Facts) bool {
 	return s.Unanswered > 0 || tooFew || tooShort
 }
 
-// steadyDirection keeps the direction of an outage unknown until it has been the same for a few intervals: when an
-// outage ends, packets of the peer arrive a moment before its answers do.
+// steadyDirection keeps the direction of a downtime unknown until it has been the same for a few intervals: when an
+// downtime ends, packets of the peer arrive a moment before its answers do.
 func (p *Path) steadyDirection(f *Facts) {
 	m := p.State
 	if p.Obs.Err != "" {
@@ -277,7 +277,7 @@ func (p *Path) steadyDirection(f *Facts) {
 // delivers reports whether packets are known to arrive in one direction.
 func delivers(d stats.Direction, interval time.Duration) bool { return d.Known && d.Gap < 3*interval }
 
-// deadDirection returns which direction of a path with an outage is dead.
+// deadDirection returns which direction of a path with a downtime is dead.
 func deadDirection(s *stats.Summary, interval time.Duration) checker.Direction {
 	switch {
 	case delivers(s.Backward, interval):
@@ -290,8 +290,8 @@ func deadDirection(s *stats.Summary, interval time.Duration) checker.Direction {
 	return checker.DirectionUnknown
 }
 
-// recordOutage keeps the outage for the next Step.
-func (p *Path) recordOutage(now time.Time) {
+// recordDowntime keeps the downtime for the next Step.
+func (p *Path) recordDowntime(now time.Time) {
 	m := p.State
 	switch {
 	case m.Out && !p.Out:

@@ -23,7 +23,7 @@ type Peer struct {
 	Heard    bool          // An answer was ever received, on any link.
 	Out      bool          // No link works, and at least one did before.
 	Since    time.Time     // When the last link that worked died.
-	Gap      time.Duration // How long the outage has lasted.
+	Gap      time.Duration // How long the downtime has lasted.
 	Hidden   time.Time     // Since when no link is known to work, possibly only because this host stalled.
 	Interval time.Duration
 
@@ -49,7 +49,7 @@ type Peer struct {
 type peerState struct {
 	Node      uint32
 	Member    checker.Tri // The last known membership.
-	OutMember checker.Tri // Its membership when the present outage began.
+	OutMember checker.Tri // Its membership when the present downtime began.
 	Out       bool        // No link works.
 
 	// unconfirmed is true until this run of the agent sees the peer as a member, unless the peer is part of a known cut.
@@ -93,11 +93,11 @@ type peerState struct {
 	CutID int  // The number of that cut.
 }
 
-// gapState records the outages of a peer on all links at once.
+// gapState records the downtimes of a peer on all links at once.
 type gapState struct {
-	Open     time.Duration // The present outage so far.
+	Open     time.Duration // The present downtime so far.
 	Worst    worstGaps
-	Episodes [3]time.Time // The ends of the newest outages that were longer than is safe, newest first.
+	Episodes [3]time.Time // The ends of the newest downtimes that were longer than is safe, newest first.
 }
 
 // readPeers groups the paths by peer, judges each peer, and completes its paths.
@@ -171,7 +171,7 @@ func (p *Peer) read(f *Facts) {
 
 	for _, path := range p.Paths {
 		p.excuse(f, path)
-		path.Outage = path.failed() && p.Accuses(path)
+		path.Downtime = path.failed() && p.Accuses(path)
 		path.readQuality(f)
 	}
 
@@ -179,7 +179,7 @@ func (p *Peer) read(f *Facts) {
 	p.recordReachability()
 }
 
-// combineProbes finds the outage that all paths to the peer share.
+// combineProbes finds the downtime that all paths to the peer share.
 func (p *Peer) combineProbes(f *Facts) {
 	var (
 		works  bool

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// pathQuality is how well a path carries packets, apart from outages.
+// pathQuality is how well a path carries packets, apart from downtimes.
 type pathQuality struct {
 	// These windows have the exact round trips of a minute and of ten seconds. See Clean for when they are nil.
 	Minute, Ten *stats.Window
@@ -35,7 +35,7 @@ func (p *Path) readQuality(f *Facts) {
 	p.readQueue(f)
 	p.State.Hole = p.hasHole()
 
-	if p.Outage || (p.Lossy() && p.LostLately()) {
+	if p.Downtime || (p.Lossy() && p.LostLately()) {
 		p.Counted = DescribeCounters(f, p)
 	}
 
@@ -107,7 +107,7 @@ func (p *Path) hasHole() bool {
 	return p.State.Hole || (full.Sent >= 5 && smallOnesPass)
 }
 
-// DescribeCounters describes the counter at each end of a path that best explains its present loss or outage, and the
+// DescribeCounters describes the counter at each end of a path that best explains its present loss or downtime, and the
 // tasks that ran there. It returns "" if there are none.
 func DescribeCounters(f *Facts, p *Path) string {
 	explains := func(c counters.Counter) bool {

@@ -117,7 +117,7 @@ func (p *Path) fullBeforeStart(f *Facts) bool {
 	return f.Ago(f.Started) < measuredIn && f.Within(p.State.FaultyAt, restartsIn)
 }
 
-// fullBeforeCut reports whether a path has just come back from an outage, before which its queue was a fault.
+// fullBeforeCut reports whether a path has just come back from a downtime, before which its queue was a fault.
 func (p *Path) fullBeforeCut(f *Facts) bool {
 	return f.Within(p.State.cutWhileFullAt, policy.QueueStands)
 }

@@ -60,9 +60,9 @@ func LowReserve(f *Facts) string {
 	for i := range reserves {
 		switch r := &reserves[i]; {
 		case accepted, !r.Hindered():
-		case r.Outage.Reason == placement.NoCeph: // The headline does not say that this may fail.
-		case r.Outage.Reason != "":
-			return "storage " + r.Outage.Name + " needs " + cmp.Or(r.Outage.Node, r.Name)
+		case r.StorageLoss.Reason == placement.NoCeph: // The headline does not say that this may fail.
+		case r.StorageLoss.Reason != "":
+			return "storage " + r.StorageLoss.Name + " needs " + cmp.Or(r.StorageLoss.Node, r.Name)
 		case r.Stranded > 0:
 			return format.Count(r.Stranded, "guest") + " of " + r.Name + format.Plural(r.Stranded, " fits", " fit") + " nowhere else"
 		}

@@ -132,7 +132,7 @@ func deadPairsAmong(f *Facts, nodes []uint32) []Pair {
 				continue
 			}
 
-			// After an outage that this node shared, the bulletins need a moment to show its end.
+			// After a downtime that this node shared, the bulletins need a moment to show its end.
 			outdated := JustRecovered(f, p[0]) || JustRecovered(f, p[1])
 			if !outdated && f.Pair(p[0], p[1]) == incident.PairLost {
 				dead = append(dead, p)
@@ -151,7 +151,7 @@ func JustRecovered(f *Facts, node uint32) bool {
 }
 
 // ReachedFrom reports whether one of these nodes still exchanges packets with a far node. A bulletin counts only if it
-// is new enough to know of the outage that this node sees.
+// is new enough to know of the downtime that this node sees.
 func ReachedFrom(f *Facts, nodes []uint32, far uint32) bool {
 	p := f.Peer(far)
 	if p.Heard && !p.Out && p.Knet != checker.KnetDisconnected {

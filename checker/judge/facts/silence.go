@@ -10,7 +10,7 @@ import (
 
 // This file explains why a peer is silent. Probes alone cannot distinguish a dead path from a dead agent, so a cut
 // must be confirmed by something else: knet here or at another node, the token, or the membership. Conversely, a link
-// that knet has up proves that the peer is up only after knet had the time to detect an outage.
+// that knet has up proves that the peer is up only after knet had the time to detect a downtime.
 
 // reachability says whether a peer answers, and if not, why. The State stores its number.
 type reachability int
@@ -32,7 +32,7 @@ func (v reachability) agentGone() bool { return v == SilentAgent || v == Stopped
 // basisMembership is the basis of a cut that has cost the peer its membership.
 const basisMembership = "it is no longer in Corosync's membership"
 
-// judge returns the reachability. Where something besides the probes shows an outage, it corrects the times of that.
+// judge returns the reachability. Where something besides the probes shows a downtime, it corrects the times of that.
 func (p *Peer) judge(f *Facts) reachability {
 	if !p.Out && !p.Hidden.IsZero() && p.beyondStalls(f) {
 		p.Out = true
@@ -188,11 +188,11 @@ func (p *Peer) othersConfirm(f *Facts, since time.Time) bool {
 
 // confirmedWithin returns how long knet may take to confirm the silence of the peer. knet detects a dead link a little
 // after the ping timeout, long before the membership changes (2.2 T). During back-off it may be ten times slower, but
-// then a late token confirms the cut earlier. If the state of knet is unknown, the limit is the outage that is fatal
+// then a late token confirms the cut earlier. If the state of knet is unknown, the limit is the downtime that is fatal
 // for the token.
 func (p *Peer) confirmedWithin(f *Facts) time.Duration {
 	if !f.Daemon.Fresh || p.Knet == checker.KnetUnknown {
-		return max(f.Timers.FatalOutage(), 10*p.Interval)
+		return max(f.Timers.FatalDowntime(), 10*p.Interval)
 	}
 
 	wait := f.Share(0.8)
@@ -202,7 +202,7 @@ func (p *Peer) confirmedWithin(f *Facts) time.Duration {
 	return wait
 }
 
-// sameMoment is the greatest distance between the starts of outages that are one event, in probe intervals.
+// sameMoment is the greatest distance between the starts of downtimes that are one event, in probe intervals.
 const sameMoment = 6
 
 // silentWith returns how many of the peers became silent without notice at the same moment as p, including p.
@@ -217,18 +217,18 @@ func (p *Peer) silentWith(peers []*Peer) int {
 	return n
 }
 
-// excuse is a reason why silence is not an outage.
+// excuse is a reason why silence is not a downtime.
 type excuse int
 
 const (
 	NotExcused     excuse = iota
 	AgentStopped          // The agent announced that it was being stopped.
 	PortClosed            // The peer's host reports the port as closed.
-	KnetContradict        // knet still has the link up after it should have detected an outage.
+	KnetContradict        // knet still has the link up after it should have detected a downtime.
 	agentBack             // The agent was silent, and has just answered on another link.
 )
 
-// excuse records why the silence of a path is not an outage of it.
+// excuse records why the silence of a path is not a downtime of it.
 func (p *Peer) excuse(f *Facts, path *Path) {
 	if !path.Out {
 		return

@@ -7,7 +7,7 @@ import (
 )
 
 // A path that loses packets falls silent by chance, again and again, and answers in between. None of these silences is
-// an outage, or each would be told as a cut and taken back a second later. This file finds the paths that stutter so.
+// a downtime, or each would be told as a cut and taken back a second later. This file finds the paths that stutter so.
 // Their loss has a finding of its own.
 
 // stutterState has the newest short silences of a path.
@@ -46,11 +46,11 @@ func (p *Path) followSilences() {
 	s, m := &p.Obs.Summary, &p.State.stutter
 
 	var present silence
-	if s.Unanswered >= 2 && !s.Outage.HostPaused {
-		present = silence{since: s.Outage.Since, length: s.Outage.For}
+	if s.Unanswered >= 2 && !s.Downtime.HostPaused {
+		present = silence{since: s.Downtime.Since, length: s.Downtime.For}
 	}
 
-	answered := !m.open.since.IsZero() && !m.open.since.Equal(s.Outage.Since)
+	answered := !m.open.since.IsZero() && !m.open.since.Equal(s.Downtime.Since)
 	if answered && m.open.length < shortSilence {
 		copy(m.ended[1:], m.ended[:])
 		m.ended[0] = m.open

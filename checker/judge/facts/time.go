@@ -66,10 +66,10 @@ func (t *Timing) TokenShare(d time.Duration) format.Share {
 	return format.Share(format.Ratio(d, t.Token))
 }
 
-// WarnAfter returns how long an outage without another link may last before it is a warning: as long as is certainly
+// WarnAfter returns how long a downtime without another link may last before it is a warning: as long as is certainly
 // safe, but at least five intervals.
 func (t *Timing) WarnAfter(interval time.Duration) time.Duration {
-	return max(t.Timers.SafeOutage(), 5*interval)
+	return max(t.Timers.SafeDowntime(), 5*interval)
 }
 
 // LinkTimers returns the timers of a link, or Corosync's defaults if they are unknown.

@@ -18,7 +18,7 @@ func ruleGap(f *facts.Facts) []checker.Finding {
 		onlyKnetKnows := !path.Heard && path.Knet == checker.KnetDisconnected && peer.Knet == checker.KnetConnected
 
 		switch {
-		case path.Outage:
+		case path.Downtime:
 			all = append(all, gapFinding(f, peer, path))
 		case onlyKnetKnows && peer.Accuses(path):
 			all = append(all, unprobedGapFinding(f, peer, path))
@@ -27,7 +27,7 @@ func ruleGap(f *facts.Facts) []checker.Finding {
 	return all
 }
 
-// gapFinding describes an outage. It is information at first. It becomes a warning when the gap has lasted longer than
+// gapFinding describes a downtime. It is information at first. It becomes a warning when the gap has lasted longer than
 // is certainly safe and, if another link works, longer than knet's ping timeout.
 func gapFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	link, _ := f.In.Cluster.Link(path.Obs.Link)

@@ -24,7 +24,7 @@ func ruleReserve(f *facts.Facts) []checker.Finding {
 		Evidence: format.Values{"failure": worst.Name, "guests": worst.Guests, "stranded": worst.Stranded, "doubtful": worst.Doubtful},
 	}
 
-	if worst.Outage.Reason != "" {
+	if worst.StorageLoss.Reason != "" {
 		found.Advice = "put the guests' disks on a storage that outlasts " + worst.Name + ", or replicate them"
 	}
 

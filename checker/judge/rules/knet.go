@@ -71,7 +71,7 @@ func unusedLinkFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) check
 func unlinkedPeerFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	gone := f.Ago(peer.KnetSince)
 
-	severity := finding.Grade(gone >= f.Timers.FatalOutage())
+	severity := finding.Grade(gone >= f.Timers.FatalDowntime())
 	if peer.Member == checker.Yes && facts.KnetCritical(f, peer.KnetSince, gone) {
 		severity = checker.Critical
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleLoss reports paths that lose packets again and again, even during an outage of such a path.
+// ruleLoss reports paths that lose packets again and again, even during a downtime of such a path.
 func ruleLoss(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for peer, path := range f.PeerPaths {
@@ -136,8 +136,8 @@ func addOnlyLink(found *checker.Finding, peer *facts.Peer) {
 func lossFlaps(f *facts.Facts, path *facts.Path) bool {
 	flaps := f.Virtual != nil && f.Virtual.Windows[margin.TenMinutes].LinkDowns >= 1
 
-	// An outage takes the link down without any loss. So it must not make a few lost packets look serious.
-	hadOutage := path.LongOut || path.Minute == nil || path.Minute.WorstGap >= f.Timers.FatalOutage()
+	// A downtime takes the link down without any loss. So it must not make a few lost packets look serious.
+	hadDowntime := path.LongOut || path.Minute == nil || path.Minute.WorstGap >= f.Timers.FatalDowntime()
 
-	return flaps && !hadOutage && path.Loss.InMinute >= policy.LossWithFlaps
+	return flaps && !hadDowntime && path.Loss.InMinute >= policy.LossWithFlaps
 }

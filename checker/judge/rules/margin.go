@@ -49,7 +49,7 @@ func longGapFindings(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for _, peer := range f.Peers {
 		worst, link := BestGap(peer, f, 10*time.Minute)
-		if worst < f.Timers.SafeOutage() || peer.State.InCut {
+		if worst < f.Timers.SafeDowntime() || peer.State.InCut {
 			continue
 		}
 

@@ -91,7 +91,7 @@ func acrossSites(c model.Cluster) []trace.Path {
 
 // Two links over one line of a provider fail together, so there is no redundancy. If the same losses were independent, they would not cost a token
 // in years.
-func TestSharedOutagesOfTwoLinks(t *testing.T) {
+func TestSharedDowntimesOfTwoLinks(t *testing.T) {
 	tier.Nightly(t)
 	c := fitCluster(3*time.Second, 125*time.Millisecond, 2, 3, 2)
 	burst := model.Burst{Every: 4 * time.Minute, Mean: 1200 * time.Millisecond}

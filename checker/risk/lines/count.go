@@ -16,7 +16,7 @@ type counter struct {
 	periods        *period.Account
 	usual          map[trace.Path]time.Duration
 	slowest        map[trace.Path]time.Duration
-	longest        int           // A longer run of lost packets is an outage.
+	longest        int           // A longer run of lost packets is a downtime.
 	full           time.Duration // If round trips take this much longer than usual, a full queue drops the packets between them.
 	queues         fullQueues
 	inInterruption func(path trace.Path, slot int) bool
@@ -54,7 +54,7 @@ func (c counter) since(first int, cluster model.Cluster) map[trace.Path]tally {
 	return paths
 }
 
-// addBlocks adds the packets of a path from slot first on to blocks of a width. It leaves out the outages, runs of lost
+// addBlocks adds the packets of a path from slot first on to blocks of a width. It leaves out the downtimes, runs of lost
 // packets whose length is unknown, and the time of a full queue: a backup must not seem to end the loss of its line.
 func (c counter) addBlocks(blocks []tally, path trace.Path, first, width int) {
 	s := c.record.Paths[path]

@@ -4,7 +4,7 @@
 // The loss is counted since its period began (loss.go, count.go, periods.go, shape.go), or over all its peaks if it keeps
 // rising and falling (phases.go, uneven.go, pulses.go). A short gap or delay is an interruption, and interruptions are a fault once
 // they recur (interruptions.go, young.go, dropouts.go). A token loss of once a week is too rare to be simulated, so the model runs under stress: with
-// more loss, from which the rate is extrapolated (curve.go), or straight into each interruption (trials.go, replay.go, outage.go, cost.go), and into one that
+// more loss, from which the rate is extrapolated (curve.go), or straight into each interruption (trials.go, replay.go, downtime.go, cost.go), and into one that
 // is worse than all so far (tail.go). A second stall can follow the first (followers.go). Costly interruptions are remembered for days (past.go). The distance of the paths matters as much as their loss (distance.go).
 // So do the links that are down (links.go). A full queue is an event, and is left out (queues.go). Of two faults at different places, the costlier is named (places.go).
 //

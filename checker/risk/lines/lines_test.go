@@ -71,7 +71,7 @@ func TestFigureFollowsChange(t *testing.T) {
 	}
 }
 
-// TestEventsAreNoLine: an outage, a single gap and a loss that has ended leave nothing behind.
+// TestEventsAreNoLine: a downtime, a single gap and a loss that has ended leave nothing behind.
 func TestEventsAreNoLine(t *testing.T) {
 	for name, x := range map[string]struct {
 		lasts time.Duration

@@ -8,20 +8,20 @@ import (
 )
 
 // Each path is probed at other moments, so the record shifts a common gap or stall by up to a slot from path to path. That
-// makes it cost several times more or fewer tokens in the model. This file finds the one outage behind such hits.
+// makes it cost several times more or fewer tokens in the model. This file finds the one downtime behind such hits.
 
-// An outage is a time in which some paths all carried nothing.
-type outage struct {
+// A downtime is a time in which some paths all carried nothing.
+type downtime struct {
 	paths  map[trace.Path]bool
 	length time.Duration
 	holds  bool // Its packets are not lost, but arrive when it ends.
 }
 
-// asOutage returns the outage that explains an interruption, or nil. Its length is the mean of what the hits show.
-func (x *interruption) asOutage(slot, token time.Duration) *outage {
+// asDowntime returns the downtime that explains an interruption, or nil. Its length is the mean of what the hits show.
+func (x *interruption) asDowntime(slot, token time.Duration) *downtime {
 	hits := x.hits
 
-	o := &outage{paths: map[trace.Path]bool{}, holds: x.losesNothing()}
+	o := &downtime{paths: map[trace.Path]bool{}, holds: x.losesNothing()}
 	if o.holds { // The record blurs the slight delays at the end of a stall.
 		hits = slices.DeleteFunc(slices.Clone(hits), func(h hit) bool { return !h.grave(token) })
 	}
@@ -44,7 +44,7 @@ func (x *interruption) asOutage(slot, token time.Duration) *outage {
 			return nil
 		}
 
-		lengths = append(lengths, h.lengthsOfOutage(first.From, slot)...)
+		lengths = append(lengths, h.lengthsOfDowntime(first.From, slot)...)
 	}
 
 	for _, length := range lengths {
@@ -63,9 +63,9 @@ func (x *interruption) losesNothing() bool {
 	return !slices.ContainsFunc(x.hits, func(h hit) bool { return h.State == trace.Lost })
 }
 
-// lengthsOfOutage returns how long an outage since a slot was, according to a run of lost packets or to each late one.
+// lengthsOfDowntime returns how long a downtime since a slot was, according to a run of lost packets or to each late one.
 // On average, it began half a slot before its first packet.
-func (h hit) lengthsOfOutage(from int, slot time.Duration) (all []time.Duration) {
+func (h hit) lengthsOfDowntime(from int, slot time.Duration) (all []time.Duration) {
 	if h.State == trace.Lost {
 		return []time.Duration{time.Duration(h.Until-from) * slot}
 	}

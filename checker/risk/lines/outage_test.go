@@ -14,16 +14,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
-// TestOutagesAtAnyPhase: nine forecasts in ten hold the model's own rate for gaps and stalls that are just long enough to
+// TestDowntimesAtAnyPhase: nine forecasts in ten hold the model's own rate for gaps and stalls that are just long enough to
 // cost the token, although each path is probed at other moments.
-func TestOutagesAtAnyPhase(t *testing.T) {
+func TestDowntimesAtAnyPhase(t *testing.T) {
 	tier.Nightly(t)
 
-	const every = 3*time.Minute + 13*time.Millisecond // Each outage has another phase.
+	const every = 3*time.Minute + 13*time.Millisecond // Each downtime has another phase.
 
 	seeds, missed := tier.Series(t, 0, 2, 40), 0
 	for _, seed := range seeds {
-		o := generateOutage(seed)
+		o := generateDowntime(seed)
 
 		recurring := func(at time.Duration) simnet.Link { return o.stateAt((at + time.Minute) % every) }
 		said := analysesOf(t, o.line, recurring)(o.line.Lasts).Line.TokenLoss
@@ -44,7 +44,7 @@ func TestJitterIsNoDistance(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
 
-	o := oneOutage{line: slowfault.Line{
+	o := oneDowntime{line: slowfault.Line{
 		Kind: slowfault.Jitter, Cluster: scenario.Cluster{Sites: []int{2, 2}, Links: 1}, Links: 1,
 		Length: 1500 * time.Millisecond, Distance: time.Millisecond, Lasts: 20 * time.Minute,
 	}}
@@ -65,14 +65,14 @@ func TestJitterIsNoDistance(t *testing.T) {
 	}
 }
 
-// oneOutage is a network whose line has a single gap or stall.
-type oneOutage struct {
+// oneDowntime is a network whose line has a single gap or stall.
+type oneDowntime struct {
 	line    slowfault.Line
 	cluster model.Cluster
 	begin   time.Duration
 }
 
-func generateOutage(seed uint64) oneOutage {
+func generateDowntime(seed uint64) oneDowntime {
 	rng := rand.New(rand.NewPCG(seed, 6))
 
 	l := slowfault.Line{
@@ -83,10 +83,10 @@ func generateOutage(seed uint64) oneOutage {
 	if seed%2 == 0 {
 		l.Kind, l.Length = slowfault.Jitter, time.Duration(1480+rng.IntN(120))*time.Millisecond
 	}
-	return oneOutage{line: l}
+	return oneDowntime{line: l}
 }
 
-func (o oneOutage) stateAt(at time.Duration) simnet.Link {
+func (o oneDowntime) stateAt(at time.Duration) simnet.Link {
 	switch left := o.begin + o.line.Length - at; {
 	case at < o.begin || left <= 0:
 		return simnet.Link{}
@@ -96,7 +96,7 @@ func (o oneOutage) stateAt(at time.Duration) simnet.Link {
 	return simnet.Link{Loss: 1}
 }
 
-func (o oneOutage) Deliver(p totem.Packet) (time.Duration, bool) {
+func (o oneDowntime) Deliver(p totem.Packet) (time.Duration, bool) {
 	path := o.cluster.Path(p.From, p.To, p.Link)
 
 	var s simnet.Link
@@ -106,8 +106,8 @@ func (o oneOutage) Deliver(p totem.Packet) (time.Duration, bool) {
 	return o.line.Usual(path.From, path.To) + s.Delay, s.Loss == 0
 }
 
-// chanceOfTokenLoss runs many rings into the outage, after they have had time to settle.
-func (o oneOutage) chanceOfTokenLoss(t *testing.T) float64 {
+// chanceOfTokenLoss runs many rings into the downtime, after they have had time to settle.
+func (o oneDowntime) chanceOfTokenLoss(t *testing.T) float64 {
 	const enough, maxRings, settled = 60, 8000, 10 * time.Second
 
 	c, err := whatif.ReadCluster("corosync.conf", []byte(o.line.Cluster.Conf()), nil, "")

@@ -17,7 +17,7 @@ import (
 // A replay is a network that has one interruption. It serves one ring after another.
 type replay struct {
 	interruption *interruption
-	outage       *outage // If it is not nil, it stands for the hits of the interruption.
+	downtime     *downtime // If it is not nil, it stands for the hits of the interruption.
 	sim          simulator
 	slot         time.Duration
 	paths        []replayedPath // They are in the order of model.Cluster.PathNumber.
@@ -27,15 +27,15 @@ type replay struct {
 	end    time.Duration // By then the interruption is over, and its last packet has arrived.
 	factor float64       // The interruption is this much longer and deeper than its hits.
 
-	// The paths of an outage work between these times, and then stall once more. Both equal end if no stall follows.
+	// The paths of a downtime work between these times, and then stall once more. Both equal end if no stall follows.
 	pauseFrom, pauseUntil time.Duration
 }
 
 // A replayedPath has what the model asks for each packet. Maps would take a fifth of a trial's time.
 type replayedPath struct {
 	trace.Path
-	distance time.Duration
-	inOutage bool
+	distance   time.Duration
+	inDowntime bool
 
 	// heldUntil is when the last late packet arrives. No packet overtakes it: a stall that lets its packets out in any
 	// order can cost only half as many tokens.
@@ -45,12 +45,12 @@ type replayedPath struct {
 func (x *interruption) replay(sim simulator, slot time.Duration) *replay {
 	c := &sim.cluster
 
-	r := &replay{interruption: x, outage: x.asOutage(slot, c.Timeouts.Token), sim: sim, slot: slot}
+	r := &replay{interruption: x, downtime: x.asDowntime(slot, c.Timeouts.Token), sim: sim, slot: slot}
 	r.paths = make([]replayedPath, len(c.Nodes)*len(c.Nodes)*len(c.Links))
 
 	for _, path := range c.Paths() {
-		inOutage := r.outage != nil && r.outage.paths[path]
-		r.paths[c.PathNumber(path)] = replayedPath{Path: path, distance: sim.distances[path], inOutage: inOutage}
+		inDowntime := r.downtime != nil && r.downtime.paths[path]
+		r.paths[c.PathNumber(path)] = replayedPath{Path: path, distance: sim.distances[path], inDowntime: inDowntime}
 	}
 	return r
 }
@@ -66,8 +66,8 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 	r.factor = r.interruption.growth.draw(rng)
 	r.begin = time.Second + time.Duration(rng.Int64N(int64(2*time.Second)))
 	r.end = r.begin + time.Duration(r.interruption.until-r.interruption.from)*r.grown(r.slot)
-	if r.outage != nil {
-		r.drawOutage(rng)
+	if r.downtime != nil {
+		r.drawDowntime(rng)
 	}
 
 	until := r.end + 2*token
@@ -76,13 +76,13 @@ func (r *replay) costsToken(rng *rand.Rand) bool {
 	return outcome.Disruptions > 0
 }
 
-// drawOutage sets the times of the outage, and of a stall that may follow it.
-func (r *replay) drawOutage(rng *rand.Rand) {
-	longest := max(r.outage.length, onset.LongestInterruption(r.sim.cluster.Timeouts.Token)) // It does not grow into a cut.
-	first := min(r.grown(r.outage.length), longest)
+// drawDowntime sets the times of the downtime, and of a stall that may follow it.
+func (r *replay) drawDowntime(rng *rand.Rand) {
+	longest := max(r.downtime.length, onset.LongestInterruption(r.sim.cluster.Timeouts.Token)) // It does not grow into a cut.
+	first := min(r.grown(r.downtime.length), longest)
 
 	var pause, second time.Duration
-	if r.outage.holds {
+	if r.downtime.holds {
 		pause, second = r.interruption.followers.draw(first, rng)
 	}
 
@@ -91,8 +91,8 @@ func (r *replay) drawOutage(rng *rand.Rand) {
 	r.end = r.pauseUntil + second
 }
 
-// restOfOutage returns for how long the paths of the outage will still carry nothing. It is zero while they work.
-func (r *replay) restOfOutage(now time.Duration) time.Duration {
+// restOfDowntime returns for how long the paths of the downtime will still carry nothing. It is zero while they work.
+func (r *replay) restOfDowntime(now time.Duration) time.Duration {
 	switch {
 	case r.begin <= now && now < r.pauseFrom:
 		return r.pauseFrom - now
@@ -118,12 +118,12 @@ func (r *replay) Deliver(p totem.Packet) (time.Duration, bool) {
 	path := &r.paths[(p.From*len(c.Nodes)+p.To)*len(c.Links)+p.Link]
 	delay := max(totem.DefaultHandling, path.distance, path.heldUntil-p.At)
 
-	if r.outage != nil {
-		rest := r.restOfOutage(p.At)
-		if rest == 0 || !path.inOutage {
+	if r.downtime != nil {
+		rest := r.restOfDowntime(p.At)
+		if rest == 0 || !path.inDowntime {
 			return delay, true
 		}
-		return delay + rest, r.outage.holds
+		return delay + rest, r.downtime.holds
 	}
 
 	now := r.interruption.from + int((p.At-r.begin)/r.grown(r.slot))

@@ -12,7 +12,7 @@ import (
 // heldRings are virtual rings that are corrected by what the real daemons report. They give the gap of a Margin; the free rings show what else
 // could have happened.
 //
-// Whether a short outage hits a knet heartbeat is a matter of chance. It determines whether the link goes down, and so how long the token is missing.
+// Whether a short downtime hits a knet heartbeat is a matter of chance. It determines whether the link goes down, and so how long the token is missing.
 // Probes cannot show that, but the daemons report the result a few seconds later. So these rings run behind by hindsight, and use two sources.
 //
 // Links, from all nodes (linkLog): a virtual link goes down and comes up when the real one did. While an end reports the link as up, its heartbeats
@@ -21,7 +21,7 @@ import (
 // Token, from the local Corosync (tokenLog): a ring is wrong if (1) it loses the token and Corosync did not, and then a new ring replaces it; (2)
 // it warns about a late token and Corosync did not, and then it does not count until the gap is over; (3) it does not warn and Corosync did.
 //
-// The gaps of a wrong ring since the beginning of the outage are replaced by those of a ring that was right. If all rings were wrong, their gaps
+// The gaps of a wrong ring since the beginning of the downtime are replaced by those of a ring that was right. If all rings were wrong, their gaps
 // are cut to the longest one that Corosync would not have reported.
 //
 // A new ring first finds out which links work. Meanwhile it does not count, and another ring stands in for it. Until the first ring counts, only

@@ -80,12 +80,12 @@ func TestLiveRefuted(t *testing.T) {
 // is not followed, the absence of a warning means nothing.
 func TestLiveWarned(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		read   bool // the log is followed
-		warned bool
-		outage time.Duration
-		rings  bool    // the median ring has the gap too
-		lo, hi float64 // the gap, of the token
+		name     string
+		read     bool // the log is followed
+		warned   bool
+		downtime time.Duration
+		rings    bool    // the median ring has the gap too
+		lo, hi   float64 // the gap, of the token
 	}{
 		{"silent", true, false, 1500 * time.Millisecond, true, 0, 0.75},
 		{"not read", false, false, 1500 * time.Millisecond, true, 0.75, 0.95},
@@ -93,7 +93,7 @@ func TestLiveWarned(t *testing.T) {
 		{"warned, but no ring had a gap", true, true, 0, false, 0.749, 0.75},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(t, stretched(t, 1, 0), 4, "1.25", sick{every: 60 * time.Second, length: c.outage}.weather)
+			w := newWorld(t, stretched(t, 1, 0), 4, "1.25", sick{every: 60 * time.Second, length: c.downtime}.weather)
 			if c.read {
 				w.status.LogSince = w.trace.Start
 			}

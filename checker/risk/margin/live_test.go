@@ -93,7 +93,7 @@ func TestLiveHealthy(t *testing.T) {
 	}
 }
 
-// TestLiveBlackout checks one outage of the only link between the sites, with its path and time, and how it ages.
+// TestLiveBlackout checks one downtime of the only link between the sites, with its path and time, and how it ages.
 func TestLiveBlackout(t *testing.T) {
 	dark := 60 * time.Second
 	w := newWorld(t, stretched(t, 1, 0), 3, "1.32", func(from, to uint32, link int, at time.Duration) (time.Duration, float64) {

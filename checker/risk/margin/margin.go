@@ -54,7 +54,7 @@ type Window struct {
 	Link          int            `json:"link"`
 	LinkDowns     float64        `json:"link_downs"`     // mean of the rings; each end counts
 	Near          float64        `json:"near"`           // gaps of at least 0.85 of the token timeout: mean of the rings
-	Spells        int            `json:"spells"`         // number of separate periods with such gaps in any ring: an outage is one
+	Spells        int            `json:"spells"`         // number of separate periods with such gaps in any ring: a downtime is one
 	Losses        float64        `json:"losses"`         // virtual token losses: mean of the rings
 	LossShare     float64        `json:"loss_share"`     // share of the rings that lost the token
 	TokenLosses   int            `json:"token_losses"`   // reported by the local Corosync
@@ -65,7 +65,7 @@ type Window struct {
 type Pair struct{ A, B uint32 } // A < B
 
 // Threatened reports whether virtual rings repeatedly lose the token, or nearly do, so that the real ring may be next. A single gap of any
-// length is an event, such as an outage or a failover: a failover takes 0.7 of the token timeout, at worst 0.95.
+// length is an event, such as a downtime or a failover: a failover takes 0.7 of the token timeout, at worst 0.95.
 func (w Window) Threatened() bool {
 	const (
 		withLosses = 2   // minimum Spells if a ring lost the token

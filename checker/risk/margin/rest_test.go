@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// TestRest compares rings that may rest with rings that may not, in a calm time and in the outage after it.
+// TestRest compares rings that may rest with rings that may not, in a calm time and in the downtime after it.
 func TestRest(t *testing.T) {
 	const seeds = 4
 	const calmFor = 70 * time.Second
 
-	outage := func(from, to uint32, _ int, at time.Duration) (time.Duration, float64) {
+	downtime := func(from, to uint32, _ int, at time.Duration) (time.Duration, float64) {
 		if between(from, to) && at >= calmFor && at < calmFor+1500*time.Millisecond {
 			return 0, 1
 		}
@@ -21,7 +21,7 @@ func TestRest(t *testing.T) {
 	type result struct{ packets, calmGap, calmWorst, linkDowns, worst float64 }
 	play := func(rest bool) (sum result) {
 		for seed := range uint64(seeds) {
-			w := newWorld(t, stretched(t, 1, 0), seed, "1.32", outage)
+			w := newWorld(t, stretched(t, 1, 0), seed, "1.32", downtime)
 			if rest {
 				w.live.AllowRest()
 			}

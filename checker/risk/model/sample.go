@@ -61,7 +61,7 @@ type Source struct {
 	Record  *trace.Trace
 	Periods *period.Account
 
-	// Token is the token timeout. A longer outage is a cut.
+	// Token is the token timeout. A longer downtime is a cut.
 	Token time.Duration
 }
 

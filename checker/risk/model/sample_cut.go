@@ -18,7 +18,7 @@ const (
 	// A run of gapRun lost probes is a gap, which takes every packet.
 	gapRun = 4
 
-	// Outages are a property of a path if it has had recurs of them.
+	// Downtimes are a property of a path if it has had recurs of them.
 	recurs = 3
 
 	// A packet is late if it takes more than 1/lateShare of the token timeout. Delays that differ by less than
@@ -120,21 +120,21 @@ func (c *cutter) inBurst(slot int) bool {
 	return chance < rare
 }
 
-// outage is a period in which a path was down. Unless it is a gap, its packets count as unknown.
-type outage struct {
+// downtime is a period in which a path was down. Unless it is a gap, its packets count as unknown.
+type downtime struct {
 	from, until int
 	isGap       bool
 }
 
-// outages returns those of a path from a slot on, and when the last one before that ended.
-func (c *cutter) outages(p trace.Path, first int) (all []outage, earlier time.Time) {
+// downtimes returns those of a path from a slot on, and when the last one before that ended.
+func (c *cutter) downtimes(p trace.Path, first int) (all []downtime, earlier time.Time) {
 	course, gaps := c.course(p), 0
-	for k, o := range course.Outages {
+	for k, o := range course.Downtimes {
 		if until := c.slotOf(o.To); until <= first {
 			earlier = o.To
 		} else if packetsOf(p, &o).Lost > 0 {
-			open := course.IsDown && k == len(course.Outages)-1
-			if all = append(all, outage{c.slotOf(o.From), until, o.Length() <= c.Token && !open}); all[len(all)-1].isGap {
+			open := course.IsDown && k == len(course.Downtimes)-1
+			if all = append(all, downtime{c.slotOf(o.From), until, o.Length() <= c.Token && !open}); all[len(all)-1].isGap {
 				gaps++
 			}
 		}
@@ -149,7 +149,7 @@ func (c *cutter) outages(p trace.Path, first int) (all []outage, earlier time.Ti
 // sample returns what a path does in its parts.
 func (c *cutter) sample(p trace.Path, parts []part) *SampledPath {
 	first, present := parts[0].from, c.course(p).Present
-	outages, earlier := c.outages(p, first)
+	downtimes, earlier := c.downtimes(p, first)
 	s := &SampledPath{slots: c.end - first}
 	for _, x := range parts {
 		s.Lost += x.Lost
@@ -159,13 +159,13 @@ func (c *cutter) sample(p trace.Path, parts []part) *SampledPath {
 	var known, single, inBursts, late int
 	delay, inGap := max(present.RoundTrip.Typical.Duration()/2, totem.DefaultHandling), false
 	for v, in := range c.each(p, parts) {
-		for len(outages) > 0 && outages[0].until <= v.From {
-			outages = outages[1:]
+		for len(downtimes) > 0 && downtimes[0].until <= v.From {
+			downtimes = downtimes[1:]
 		}
 
 		longRun := v.Len() >= gapRun && v.Until < c.end
 		gap := false
-		switch down := len(outages) > 0 && outages[0].from < v.Until; {
+		switch down := len(downtimes) > 0 && downtimes[0].from < v.Until; {
 		case v.State == trace.Arrived:
 			if v.Delay <= c.Token && (v.Delay-delay).Abs() >= min(c.Token/sameShare, delay/4) {
 				delay = max(v.Delay, totem.DefaultHandling)
@@ -174,7 +174,7 @@ func (c *cutter) sample(p trace.Path, parts []part) *SampledPath {
 				late += v.Len()
 			}
 		case down:
-			gap = outages[0].isGap
+			gap = downtimes[0].isGap
 		case v.State == trace.Lost && (longRun || c.inBurst(v.From) || c.inBurst(v.Until-1)):
 			gap, inBursts = true, inBursts+v.Len()
 		case v.State == trace.Lost:

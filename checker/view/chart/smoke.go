@@ -22,14 +22,14 @@ type Smoke struct {
 
 	TokenLosses []time.Time
 	Changes     []time.Time // of corosync.conf
-	Outages     []Outage    // Their probes are no part of Points.
+	Downtimes   []Downtime  // Their probes are no part of Points.
 
 	// Scale is the top of the panels, so that charts can be compared. The zero value fits the points.
 	Scale Scale
 }
 
-// Outage is a time in which a path carried nothing.
-type Outage struct {
+// Downtime is a time in which a path carried nothing.
+type Downtime struct {
 	At     time.Time
 	Length time.Duration
 }
@@ -98,7 +98,7 @@ func (c Smoke) packetsPerProbe() float64 {
 
 // Losses returns the share of the packets that each point has lost: that of its lossy period, or else that of its stray packets.
 func (c Smoke) Losses() []float64 {
-	const outageFrom = format.Seconds(150 * time.Millisecond)
+	const downtimeFrom = format.Seconds(150 * time.Millisecond)
 
 	// Later points have the whole count of a period.
 	whole := map[int64]history.Lossy{}
@@ -114,7 +114,7 @@ func (c Smoke) Losses() []float64 {
 		switch p := &c.Points[k]; {
 		case p.Lossy.Lost > 0:
 			all[k] = whole[p.Lossy.From.Unix()].Ratio()
-		case p.Lost == 0, p.HasPeriods && p.WorstGap >= outageFrom:
+		case p.Lost == 0, p.HasPeriods && p.WorstGap >= downtimeFrom:
 		case p.Lost >= p.Sent:
 			all[k] = 1
 		default:
@@ -138,8 +138,8 @@ func (c Smoke) SVG() template.HTML {
 	case mostLost == 0:
 		loss = "Loss: none"
 	}
-	if len(c.Outages) > 0 {
-		loss += ", apart from " + format.Count(len(c.Outages), "outage")
+	if len(c.Downtimes) > 0 {
+		loss += ", apart from " + format.Count(len(c.Downtimes), "outage")
 	}
 
 	f := newFrame(c.Axis, bottom, c.Title+". "+trips+". "+loss)
@@ -199,7 +199,7 @@ func (c Smoke) marks(f *frame) {
 	for _, at := range c.TokenLosses {
 		fmt.Fprintf(f, sign, "lost", c.x(at), marksBase, "✕")
 	}
-	for _, o := range c.Outages {
+	for _, o := range c.Downtimes {
 		x := c.x(instants.Later(o.At, c.From))
 		fmt.Fprintf(f, `<line class="outage" x1="%.1f%%" x2="%.1f%%" y1="%d" y2="%d"/>`, x, x, lossTop, bottom)
 		fmt.Fprintf(f, `<rect class="critical" fill="currentColor" x="%.1f%%" y="%d" width="%.1f%%" height="%d"/>`,

@@ -70,7 +70,7 @@ func TestHeldAnswers(t *testing.T) {
 	}
 }
 
-// A point has the whole figure of its period, and the probes of an outage are no loss.
+// A point has the whole figure of its period, and the probes of a downtime are no loss.
 func TestLossIsThatOfPeriods(t *testing.T) {
 	began := time.Unix(1e9, 0)
 	c := Smoke{Points: []history.Point{

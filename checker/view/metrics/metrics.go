@@ -147,8 +147,8 @@ func (s *sender) timeouts() {
 		s.seconds(token, t.Token)
 		s.seconds(consensus, t.Consensus)
 		s.seconds(membership, t.Membership)
-		s.seconds(safeOutage, t.SafeOutage)
-		s.seconds(fatalOutage, t.FatalOutage)
+		s.seconds(safeDowntime, t.SafeDowntime)
+		s.seconds(fatalDowntime, t.FatalDowntime)
 	}
 	if now := s.r.Tolerance; now != nil {
 		best := cmp.Or(now.Recommended, &now.Tolerance)

@@ -164,11 +164,11 @@ func (v sheetView) Arrows() [2]arrow {
 		switch {
 		case t.Sent == 0:
 			return arrow{Class: "unknown", Text: "not measured"}
-		case t.InOutages > 0 && !v.Figures.Out.Lossy() && !v.Figures.Back.Lossy():
+		case t.InDowntimes > 0 && !v.Figures.Out.Lossy() && !v.Figures.Back.Lossy():
 			return arrow{Class: "critical", Text: "stopped"}
 		case varies:
 			a.More = " at worst"
-		case t.InOutages > 0:
+		case t.InDowntimes > 0:
 			a.More = " between the outages"
 		case v.Figures.Undirected > 0:
 			a.Text = "at least " + a.Text
@@ -182,13 +182,13 @@ func (v sheetView) Arrows() [2]arrow {
 	return [2]arrow{describe(v.Figures.Out, out), describe(v.Figures.Back, back)}
 }
 
-// stopRow is an outage in the table.
+// stopRow is a downtime in the table.
 type stopRow struct {
 	Number                      int
 	From, To, Length, Direction string
 }
 
-// AllStops returns all outages.
+// AllStops returns all downtimes.
 func (v sheetView) AllStops() []stopRow {
 	layout := "15:04:05.00"
 	if v.Figures.From.UTC().YearDay() != v.Figures.To.UTC().YearDay() {
@@ -210,7 +210,7 @@ func (v sheetView) AllStops() []stopRow {
 	return rows
 }
 
-// Stops returns the longest outages, in their order.
+// Stops returns the longest downtimes, in their order.
 func (v sheetView) Stops() (rows []stopRow) {
 	all := v.AllStops()
 	for _, i := range v.longestStops() {
@@ -343,7 +343,7 @@ func (v sheetView) Events() []eventRow {
 	})
 	importance := func(e incident.Event) int { return eventImportance[e.Kind] }
 
-	const packetRows = 4 // The table of packets is beside that of the outages.
+	const packetRows = 4 // The table of packets is beside that of the downtimes.
 	room := maxEvents + maxStops - min(max(len(v.Figures.Stops), packetRows), maxStops)
 
 	var events []incident.Event

@@ -14,7 +14,7 @@ import (
 // sheetChart is the chart of a sheet: lanes above one axis of time. Positions are percentages.
 type sheetChart struct {
 	Lanes []lane
-	Pins  []label // They number the outages.
+	Pins  []label // They number the downtimes.
 	Ticks []label
 }
 
@@ -26,7 +26,7 @@ type lane struct {
 	Boxes       []chartBox
 }
 
-// chartBox is a bar, an outage, or a time without data.
+// chartBox is a bar, a downtime, or a time without data.
 type chartBox struct {
 	Class, X, Y, Width, Text string
 }
@@ -70,7 +70,7 @@ func (v sheetView) Chart() *sheetChart {
 		undirected.Bins = append(undirected.Bins, evidence.Bin{Sent: v.Pair.Out.Sum(i, i+1).Sent, Lost: lost})
 	}
 
-	// An outage fills its lane, so the axis must end at all packets. The note of a lane keeps a small loss readable.
+	// A downtime fills its lane, so the axis must end at all packets. The note of a lane keeps a small loss readable.
 	top := roundUp(max(p.mostLost(&v.Pair.Out), p.mostLost(&v.Pair.Back), p.mostLost(&undirected), 0.01))
 	if len(v.Figures.Stops) > 0 {
 		top = 1
@@ -80,10 +80,10 @@ func (v sheetView) Chart() *sheetChart {
 	back := p.losses(&v.Pair.Back, "Lost from B to A", top)
 	for i, s := range v.Figures.Stops {
 		if s.Direction != checker.DirectionBackward || s.Presumed {
-			out.Boxes = append(out.Boxes, p.outage(i, s, checker.DirectionForward))
+			out.Boxes = append(out.Boxes, p.downtime(i, s, checker.DirectionForward))
 		}
 		if s.Direction != checker.DirectionForward || s.Presumed {
-			back.Boxes = append(back.Boxes, p.outage(i, s, checker.DirectionBackward))
+			back.Boxes = append(back.Boxes, p.downtime(i, s, checker.DirectionBackward))
 		}
 	}
 
@@ -111,7 +111,7 @@ func (p plot) mostLost(w *evidence.Way) (most float64) {
 	return min(most, 1)
 }
 
-// leastSent keeps a bar with a few packets beside an outage from setting the scale.
+// leastSent keeps a bar with a few packets beside a downtime from setting the scale.
 func (p plot) leastSent() int { return max(p.binsPerBar*int(p.pair.Step/p.pair.Slot)/2, 1) }
 
 // losses returns the lane of a way.
@@ -136,8 +136,8 @@ func (p plot) losses(w *evidence.Way, title string, top float64) lane {
 	return l
 }
 
-// outage returns the box of an outage in the lane of a direction.
-func (p plot) outage(i int, s evidence.Stop, lane checker.Direction) chartBox {
+// downtime returns the box of a downtime in the lane of a direction.
+func (p plot) downtime(i int, s evidence.Stop, lane checker.Direction) chartBox {
 	b := chartBox{
 		Class: "stopped", X: percent(p.Share(s.From)), Width: percent(max(p.Share(s.To)-p.Share(s.From), 0.002)), Y: "0",
 		Text: fmt.Sprintf("outage %d: 100 %% lost for %s", i+1, evidence.Length(s.Length())),
@@ -186,7 +186,7 @@ func roundUp(x float64) float64 {
 	return 10 * unit
 }
 
-// pins numbers the listed outages, as far as the numbers do not touch each other.
+// pins numbers the listed downtimes, as far as the numbers do not touch each other.
 func (p plot) pins(stops []evidence.Stop, listed []int) (pins []label) {
 	const room = 0.06
 

@@ -174,7 +174,7 @@ func (p *printer) budget() {
 	p.margin()
 	if len(r.Cluster.Links) == 1 {
 		p.line("          with one link an outage of %s is safe, one of %s loses the token",
-			format.Time(t.SafeOutage.Duration()), format.Time(t.FatalOutage.Duration()))
+			format.Time(t.SafeDowntime.Duration()), format.Time(t.FatalDowntime.Duration()))
 	}
 	if stands := view.Tolerance(r); stands != "" {
 		p.wrap("STANDS    ", stands)

@@ -24,7 +24,7 @@ func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 	}
 	a.question()
 	a.record()
-	a.outages()
+	a.downtimes()
 	if len(r.Settings) == 0 { // Corosync refuses the file
 		a.proposals()
 	} else {
@@ -108,15 +108,15 @@ func (a *answerWriter) record() {
 	}
 }
 
-// outages describes what the model left out of the record.
-func (a *answerWriter) outages() {
-	if a.Record == nil || len(a.Record.Outages) == 0 {
+// downtimes describes what the model left out of the record.
+func (a *answerWriter) downtimes() {
+	if a.Record == nil || len(a.Record.Downtimes) == 0 {
 		return
 	}
-	longest := slices.MaxFunc(a.Record.Outages, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
+	longest := slices.MaxFunc(a.Record.Downtimes, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
 	a.Wrap("outages", labels, fmt.Sprintf("%d longer than the token timeout; the longest lasted %s, from %s to %s at %s. "+
 		"The model's figures leave them out, because no setting helps against a cut; those of 'quorumwatch replay' include them by default",
-		len(a.Record.Outages), format.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
+		len(a.Record.Downtimes), format.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
 }
 
 // clock formats a time of the record as time of day.

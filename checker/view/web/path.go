@@ -59,7 +59,7 @@ func (h handler) path(name string) http.HandlerFunc {
 	}
 }
 
-// Sheet returns the link to the outages and losses of the last hour.
+// Sheet returns the link to the downtimes and losses of the last hour.
 func (p pair) Sheet() string { return view.SheetLink(p.From.Name, p.To.Name) }
 
 // Keeper returns the link to this page on the node that probes the paths, or "" if the browser cannot reach it.

@@ -27,7 +27,7 @@ type outbox struct {
 	leaving  bool
 }
 
-// leave makes the judge announce that the agent stops, so that peers do not mistake that for an outage. It returns the time
+// leave makes the judge announce that the agent stops, so that peers do not mistake that for a downtime. It returns the time
 // until every node has received the bulletin. Any goroutine may call it.
 func (j *judgeTask) leave() time.Duration {
 	j.role.leaving.Store(true)

@@ -13,13 +13,13 @@ import (
 // changingFor is how long after a change it does so. An old problem can last for weeks.
 const changingFor = time.Minute
 
-// changing reports whether something is changing: an outage or an incident has begun recently, or an incident may be about
+// changing reports whether something is changing: a downtime or an incident has begun recently, or an incident may be about
 // to end.
 func changing(rep *checker.Report, now time.Time) bool {
-	newOutage := func(p checker.Path) bool { return p.Gap > 0 && time.Duration(p.Gap) < changingFor }
+	newDowntime := func(p checker.Path) bool { return p.Gap > 0 && time.Duration(p.Gap) < changingFor }
 	unsettled := func(i checker.Incident) bool { return incidentChanges(&i, now) }
 
-	return slices.ContainsFunc(rep.Paths, newOutage) || slices.ContainsFunc(faultsOf(rep), unsettled)
+	return slices.ContainsFunc(rep.Paths, newDowntime) || slices.ContainsFunc(faultsOf(rep), unsettled)
 }
 
 // incidentChanges reports whether Corosync may have news about an incident. A line that loses a little has harmless

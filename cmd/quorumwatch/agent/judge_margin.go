@@ -133,8 +133,8 @@ func (m *liveMargin) input(now time.Time, status corosync.Status, rep *checker.R
 		}
 		since := rep.At
 		for k := range rep.Paths {
-			if p := &rep.Paths[k]; p.Peer.ID == n.ID && !p.Outage.IsZero() && p.Outage.Before(since) {
-				since = p.Outage
+			if p := &rep.Paths[k]; p.Peer.ID == n.ID && !p.Downtime.IsZero() && p.Downtime.Before(since) {
+				since = p.Downtime
 			}
 		}
 		in.Silent[n.ID] = since
@@ -145,7 +145,7 @@ func (m *liveMargin) input(now time.Time, status corosync.Status, rep *checker.R
 // blockedPaths returns the sorted paths that knet has long reported as down although probes pass: a firewall blocks only Corosync. If one end of
 // a link is down, knet sends nothing in either direction.
 func (m *liveMargin) blockedPaths(now time.Time, rep *checker.Report) []trace.Path {
-	const long = 20 * time.Second // after an outage knet brings the link up again with the third pong, which takes some seconds
+	const long = 20 * time.Second // after a downtime knet brings the link up again with the third pong, which takes some seconds
 	blocked := map[trace.Path]time.Time{}
 	add := func(a, b uint32, link int) {
 		for _, p := range [2]trace.Path{{From: a, To: b, Link: link}, {From: b, To: a, Link: link}} {

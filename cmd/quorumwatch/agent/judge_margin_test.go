@@ -24,15 +24,15 @@ func (c *cluster) worstGap() (gap time.Duration) {
 func TestMarginOfAgents(t *testing.T) {
 	tier.Nightly(t)
 	for _, test := range []struct {
-		name    string
-		links   int
-		outage  time.Duration // of link 0 between the sites
-		loss    float64       // on link 0
-		noFault bool
+		name     string
+		links    int
+		downtime time.Duration // of link 0 between the sites
+		loss     float64       // on link 0
+		noFault  bool
 	}{
 		{name: "idle", links: 2, noFault: true},
-		{name: "failover", links: 2, outage: 8 * time.Second},
-		{name: "outage that loses the token", links: 1, outage: 1600 * time.Millisecond},
+		{name: "failover", links: 2, downtime: 8 * time.Second},
+		{name: "outage that loses the token", links: 1, downtime: 1600 * time.Millisecond},
 		{name: "loss on one of two links", links: 2, loss: 0.03},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -42,12 +42,12 @@ func TestMarginOfAgents(t *testing.T) {
 				c.setWeather(func(d direction) simnet.Link {
 					l := simnet.Link{Delay: oneWay}
 					if apart(d) && d.link == 0 {
-						l.Down, l.Loss = test.outage > 0, test.loss
+						l.Down, l.Loss = test.downtime > 0, test.loss
 					}
 					return l
 				})
-				c.pass(test.outage)
-				if test.outage > 0 {
+				c.pass(test.downtime)
+				if test.downtime > 0 {
 					c.setWeather(nil)
 				}
 				c.pass(50 * time.Second)

@@ -20,14 +20,14 @@ import (
 
 // injection is a generated fault of link 0 between b1 and other nodes. Its ways are that to b1, and that from b1.
 type injection struct {
-	links   int
-	near    []string // These nodes have the fault on their paths to b1.
-	length  time.Duration
-	outages []injectedOutage
-	dropped [2]map[int]bool // Outside of outages, everything is lost in these intervals. Each has one probe.
+	links     int
+	near      []string // These nodes have the fault on their paths to b1.
+	length    time.Duration
+	downtimes []injectedDowntime
+	dropped   [2]map[int]bool // Outside of downtimes, everything is lost in these intervals. Each has one probe.
 }
 
-type injectedOutage struct {
+type injectedDowntime struct {
 	from, length time.Duration
 	ways         [2]bool
 }
@@ -41,7 +41,7 @@ func inject(seed uint64) injection {
 	}
 
 	for n := range 1 + random.IntN(3) {
-		o := injectedOutage{
+		o := injectedDowntime{
 			from:   f.length + 3*time.Second + time.Duration(random.IntN(3000))*time.Millisecond,
 			length: time.Duration(12+random.IntN(60)) * interval,
 			ways:   [][2]bool{{true, true}, {true, false}, {false, true}}[random.IntN(3)],
@@ -49,17 +49,17 @@ func inject(seed uint64) injection {
 		if n == 0 {
 			o.length += time.Duration(3+random.IntN(10)) * time.Second
 		}
-		f.outages = append(f.outages, o)
+		f.downtimes = append(f.downtimes, o)
 		f.length = o.from + o.length
 	}
 	f.length += 5 * time.Second
 
-	// Loss next to an outage would prolong it.
+	// Loss next to a downtime would prolong it.
 	for way := range f.dropped {
 		f.dropped[way] = map[int]bool{}
 		loss := []float64{0, 0.07, 0.15}[random.IntN(3)]
 		for n := range int(f.length / interval) {
-			if random.Float64() < loss && !f.inOutage(time.Duration(n)*interval, 4*interval, [2]bool{true, true}) {
+			if random.Float64() < loss && !f.inDowntime(time.Duration(n)*interval, 4*interval, [2]bool{true, true}) {
 				f.dropped[way][n] = true
 			}
 		}
@@ -67,9 +67,9 @@ func inject(seed uint64) injection {
 	return f
 }
 
-// inOutage reports whether an outage of one of some ways is near an instant.
-func (f *injection) inOutage(at, margin time.Duration, ways [2]bool) bool {
-	for _, o := range f.outages {
+// inDowntime reports whether a downtime of one of some ways is near an instant.
+func (f *injection) inDowntime(at, margin time.Duration, ways [2]bool) bool {
+	for _, o := range f.downtimes {
 		if at >= o.from-margin && at < o.from+o.length+margin && (ways[0] && o.ways[0] || ways[1] && o.ways[1]) {
 			return true
 		}
@@ -89,7 +89,7 @@ func (f *injection) begin(c *cluster) time.Time {
 	c.setWeather(func(d direction) simnet.Link {
 		at := time.Since(begin)
 		way, faulty := ways[d]
-		down := f.dropped[way][int(at/interval)] || f.inOutage(at, 0, [2]bool{way == 0, way == 1})
+		down := f.dropped[way][int(at/interval)] || f.inDowntime(at, 0, [2]bool{way == 0, way == 1})
 		return simnet.Link{Delay: oneWay, Down: faulty && down}
 	})
 	return begin
@@ -98,7 +98,7 @@ func (f *injection) begin(c *cluster) time.Time {
 // lost returns the number of probes that a way has lost.
 func (f *injection) lost(way int) int {
 	n := len(f.dropped[way])
-	for _, o := range f.outages {
+	for _, o := range f.downtimes {
 		if o.ways[way] {
 			n += int(o.length / interval)
 		}
@@ -144,9 +144,9 @@ func tableOf(page, id string) (rows [][]string) {
 // check compares the sheet on a page with the fault, which began at an instant.
 func (f *injection) check(t *testing.T, page string, begin time.Time) {
 	t.Helper()
-	packets, outages := tableOf(page, "packets"), tableOf(page, "outages")
-	if len(packets) == 0 || len(outages) != len(f.outages)+2 {
-		t.Errorf("injected %+v, and the sheet has %q and %q", f.outages, outages, packets)
+	packets, downtimes := tableOf(page, "packets"), tableOf(page, "outages")
+	if len(packets) == 0 || len(downtimes) != len(f.downtimes)+2 {
+		t.Errorf("injected %+v, and the sheet has %q and %q", f.downtimes, downtimes, packets)
 		return
 	}
 
@@ -163,17 +163,17 @@ func (f *injection) check(t *testing.T, page string, begin time.Time) {
 		got, _ := strconv.Atoi(strings.ReplaceAll(text, ",", ""))
 		want := f.lost(way)
 
-		// The edge of an outage can be off by a packet, which is more than 2 % of a small count.
+		// The edge of a downtime can be off by a packet, which is more than 2 % of a small count.
 		off := math.Abs(float64(got - want))
-		if off > max(0.02*float64(want), float64(len(f.outages))) {
-			t.Errorf("%d packets lost %s, want %d; injected %+v", got, towards[way], want, f.outages)
+		if off > max(0.02*float64(want), float64(len(f.downtimes))) {
+			t.Errorf("%d packets lost %s, want %d; injected %+v", got, towards[way], want, f.downtimes)
 		}
 		lostError = max(lostError, off/float64(max(want, 1)))
 	}
 
 	var timeError time.Duration
-	for n, want := range f.outages {
-		row := outages[n+1]
+	for n, want := range f.downtimes {
+		row := downtimes[n+1]
 		direction := map[[2]bool]string{{true, true}: "both", {true, false}: towards[0], {false, true}: towards[1]}[want.ways]
 		length, _ := time.ParseDuration(strings.ReplaceAll(row[3], " ", ""))
 		from := begin.Add(want.from)
@@ -184,7 +184,7 @@ func (f *injection) check(t *testing.T, page string, begin time.Time) {
 		}
 		timeError = max(timeError, worst)
 	}
-	t.Logf("errors of %d outages: %v, %.1f %% of the lost packets", len(f.outages), timeError, 100*lostError)
+	t.Logf("errors of %d outages: %v, %.1f %% of the lost packets", len(f.downtimes), timeError, 100*lostError)
 }
 
 // clockError returns the difference between a time of day in UTC and an instant.

@@ -184,7 +184,7 @@ func nextTrace(rep *checker.Report, known routeTable, tried map[probe.Path]time.
 			path := probe.Path{Local: p.Local, Remote: p.Remote}
 			switch {
 			case !x.Place.Concerns(incident.PathOf(rep.Node.ID, p.Peer.ID, p.Link)):
-			case tried[path].After(x.Opened) && (tried[path].After(p.Outage) || now.Sub(tried[path]) < troubleAgain):
+			case tried[path].After(x.Opened) && (tried[path].After(p.Downtime) || now.Sub(tried[path]) < troubleAgain):
 				traces++
 			case p.State == checker.PathDown || p.State == checker.PathDegraded:
 				next, bytes = path, 0

@@ -240,7 +240,7 @@ func TestUnwritableDirectory(t *testing.T) {
 	}
 }
 
-// TestSilenceCoversTargets checks that the outage of a host outside the cluster is sent only after the silence has ended.
+// TestSilenceCoversTargets checks that the downtime of a host outside the cluster is sent only after the silence has ended.
 func TestSilenceCoversTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &pager{}

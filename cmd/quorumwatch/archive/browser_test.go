@@ -145,7 +145,7 @@ func usualMonth(t *testing.T) *world {
 			Versions: map[string]string{"Corosync": "3.1.8"},
 		}
 		for range 6 {
-			w.outage("3,4", 5*time.Second)
+			w.downtime("3,4", 5*time.Second)
 		}
 	})
 	at(tomorrow.Add(6*day), func() {

@@ -92,16 +92,16 @@ func (c Config) pairsOf(e *entry) ([]evidence.Pair, error) {
 	return stored.Pairs, nil
 }
 
-// outagesOf returns the pairs of an entry with only their ends and outages. It skips the bins in a file, which take most of
+// downtimesOf returns the pairs of an entry with only their ends and downtimes. It skips the bins in a file, which take most of
 // the time to decode.
-func (c Config) outagesOf(e *entry) ([]evidence.Pair, error) {
+func (c Config) downtimesOf(e *entry) ([]evidence.Pair, error) {
 	if !e.onDisk {
 		return e.Pairs, nil
 	}
 
 	type way struct {
-		Outages []evidence.Outage `json:"outages"`
-		Run     evidence.Outage   `json:"run"`
+		Downtimes []evidence.Downtime `json:"outages"`
+		Run       evidence.Downtime   `json:"run"`
 	}
 	var stored struct {
 		Pairs []struct {
@@ -124,8 +124,8 @@ func (c Config) outagesOf(e *entry) ([]evidence.Pair, error) {
 	for _, p := range stored.Pairs {
 		pairs = append(pairs, evidence.Pair{
 			From: p.From, To: p.To, Periods: p.Periods,
-			Out:  evidence.Way{Outages: p.Out.Outages, Run: p.Out.Run},
-			Back: evidence.Way{Outages: p.Back.Outages, Run: p.Back.Run},
+			Out:  evidence.Way{Downtimes: p.Out.Downtimes, Run: p.Out.Run},
+			Back: evidence.Way{Downtimes: p.Back.Downtimes, Run: p.Back.Run},
 		})
 	}
 	return pairs, nil

@@ -61,7 +61,7 @@ func twoBadLines(t *testing.T) *world {
 	return w
 }
 
-// TestWorstLine: the month names the worst line and its hour, tells an outage from loss, and draws all lines to one scale.
+// TestWorstLine: the month names the worst line and its hour, tells a downtime from loss, and draws all lines to one scale.
 func TestWorstLine(t *testing.T) {
 	page := twoBadLines(t).get(http.StatusOK, "month")
 	date := func(n int) string { return night(n).Format("2 January") }

@@ -23,8 +23,8 @@ import (
 
 var begin = time.Date(2026, 11, 18, 14, 0, 0, 0, time.UTC)
 
-// outage makes an incident with one outage, and returns its address.
-func (w *world) outage(key string, length time.Duration) string {
+// downtime makes an incident with one downtime, and returns its address.
+func (w *world) downtime(key string, length time.Duration) string {
 	w.pass(70 * time.Second)
 	w.cut(length)
 	i := *w.begin(key)
@@ -47,8 +47,8 @@ func wantIn(t *testing.T, text string, parts ...string) {
 // TestKeyRepeats: each link leads to its own incident, also after a restart, and when the Report has forgotten it.
 func TestKeyRepeats(t *testing.T) {
 	w := newWorld(t, t.TempDir(), begin)
-	first := w.outage("3,4", 10*time.Second)
-	second := w.outage("3,4", 20*time.Second)
+	first := w.downtime("3,4", 10*time.Second)
+	second := w.downtime("3,4", 20*time.Second)
 
 	for range 2 {
 		wantIn(t, w.get(http.StatusOK, first), "stopped for 10 s.", "14:01:10.00", "14:01:20.00", "It is over.")
@@ -189,10 +189,10 @@ func TestStall(t *testing.T) {
 	wantIn(t, w.get(http.StatusOK, "incident/last"), "<h1>b1 stalled for up to 2 s.</h1>", "waited 1900 ms", "nothing to show to a provider")
 }
 
-// TestPeriod: any pair has a sheet of the last hour. Those of this node also have one of the month, with the listed outages.
+// TestPeriod: any pair has a sheet of the last hour. Those of this node also have one of the month, with the listed downtimes.
 func TestPeriod(t *testing.T) {
 	w := newWorld(t, t.TempDir(), begin)
-	w.outage("3,4", 10*time.Second)
+	w.downtime("3,4", 10*time.Second)
 	wantIn(t, w.get(http.StatusOK, view.SheetLink("b2", "a2")), "stopped for 10 s.", "Only a2 and b2 trace this route")
 	wantIn(t, w.get(http.StatusOK, "sheet?peer=b1&since=20s"), "lost no packets.")
 
@@ -221,7 +221,7 @@ func TestRefusals(t *testing.T) {
 	w := newWorld(t, "", begin)
 	w.pass(time.Minute)
 	wantIn(t, w.get(http.StatusNotFound, "incident/last"), "a1 has no incident.")
-	w.outage("3,4", 5*time.Second)
+	w.downtime("3,4", 5*time.Second)
 
 	for path, status := range map[string]int{
 		"sheet?since=yesterday":            http.StatusBadRequest,
@@ -251,7 +251,7 @@ func TestRefusals(t *testing.T) {
 func TestUnusableFiles(t *testing.T) {
 	dir := t.TempDir()
 	w := newWorld(t, dir, begin)
-	link := w.outage("3,4", 10*time.Second)
+	link := w.downtime("3,4", 10*time.Second)
 	w.stop()
 
 	bad := map[string]string{
@@ -288,7 +288,7 @@ func TestFailedWrite(t *testing.T) {
 	}
 
 	w := newWorld(t, dir, begin)
-	link := w.outage("3,4", 10*time.Second)
+	link := w.downtime("3,4", 10*time.Second)
 	wantIn(t, w.get(http.StatusOK, link), "stopped for 10 s.")
 	if len(w.state.Status().Failed) == 0 {
 		t.Error("no failure is reported")
@@ -319,7 +319,7 @@ func TestFormat1(t *testing.T) {
 			r.Paths[1].Routing.Now = traced(begin.Add(75*time.Second), "198.51.100.2")
 		}
 		w.setup = month.Setup{Settings: map[string]string{"totem.token": "3000"}}
-		w.outage("3,4", 10*time.Second)
+		w.downtime("3,4", 10*time.Second)
 		w.setup = month.Setup{Settings: map[string]string{"totem.token": "5000"}}
 		w.tasks = []proxmox.Task{{Load: proxmox.Backup, Start: begin, End: begin.Add(time.Minute)}}
 		w.pass(10 * time.Second)
@@ -350,8 +350,8 @@ func FuzzParseTime(f *testing.F) {
 	})
 }
 
-// TestOutageIsAllPackets checks that no axis and no figure of a sheet makes an outage look like a small loss.
-func TestOutageIsAllPackets(t *testing.T) {
+// TestDowntimeIsAllPackets checks that no axis and no figure of a sheet makes a downtime look like a small loss.
+func TestDowntimeIsAllPackets(t *testing.T) {
 	w := newWorld(t, "", begin)
 	w.cut(10 * time.Second)
 	w.begin("3,4")

@@ -248,7 +248,7 @@ func (v snapshot) hasHistory(from, to time.Time) bool {
 	return err != nil || len(points) > 0
 }
 
-// pairsSince returns the pairs that know the outages of a long period: those of the record, and those of incidents.
+// pairsSince returns the pairs that know the downtimes of a long period: those of the record, and those of incidents.
 // It reads no more files once ctx has ended.
 func (v snapshot) pairsSince(ctx context.Context, source evidence.Source, choice evidence.Choice, since time.Time) []evidence.Pair {
 	if choice.From == "" && choice.Peer == "" { // A long period has only the pairs of this node.
@@ -262,7 +262,7 @@ func (v snapshot) pairsSince(ctx context.Context, source evidence.Source, choice
 			continue
 		}
 
-		pairs, _ := v.outagesOf(e) // The counts of the history are whole without them.
+		pairs, _ := v.downtimesOf(e) // The counts of the history are whole without them.
 		for _, p := range pairs {
 			if p.From.Node.ID == v.report.Node.ID {
 				all = append(all, p)

@@ -12,7 +12,7 @@ import (
 // gapHeading stands above the longest time without an answer in the last minute.
 const gapHeading = "worst gap"
 
-// longGap is the share of the token timeout from which a gap in the last minute counts as an outage.
+// longGap is the share of the token timeout from which a gap in the last minute counts as a downtime.
 const longGap = 0.5
 
 // addressWidth is the width of the column that takes its place among hosts without Corosync.

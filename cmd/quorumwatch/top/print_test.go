@@ -68,8 +68,8 @@ func TestPrintLeavesOutHintsInAnAlarm(t *testing.T) {
 	}
 }
 
-// TestPrintPathAfterOutage has a path that works, and had a long gap in the last minute.
-func TestPrintPathAfterOutage(t *testing.T) {
+// TestPrintPathAfterDowntime has a path that works, and had a long gap in the last minute.
+func TestPrintPathAfterDowntime(t *testing.T) {
 	r := readReport(t, "healthy")
 	for i := range r.Paths[0].Windows {
 		r.Paths[0].Windows[i].WorstGap = format.Seconds(7 * time.Second)

@@ -212,7 +212,7 @@ func (p past) pair(random *rand.Rand, c cut, from int, until time.Time) evidence
 	}
 
 	for _, w := range []*evidence.Way{&pair.Out, &pair.Back} {
-		w.Outages = []evidence.Outage{{From: c.from, To: c.to, Lost: int(c.to.Sub(c.from) / meshInterval)}}
+		w.Downtimes = []evidence.Downtime{{From: c.from, To: c.to, Lost: int(c.to.Sub(c.from) / meshInterval)}}
 		for at := pair.Begin; at.Before(until); at = at.Add(step) {
 			var bin evidence.Bin
 			if at.Before(c.from) || !at.Before(c.to) {
@@ -231,7 +231,7 @@ func (p past) record() *trace.Trace {
 	}
 	random := p.random(5)
 	last := p.cuts[len(p.cuts)-1]
-	outage := []trace.Stretch{{Sample: trace.Sample{State: trace.Lost}, From: t.SlotOf(last.from.Sub(t.Start)), Until: t.SlotOf(last.to.Sub(t.Start))}}
+	downtime := []trace.Stretch{{Sample: trace.Sample{State: trace.Lost}, From: t.SlotOf(last.from.Sub(t.Start)), Until: t.SlotOf(last.to.Sub(t.Start))}}
 
 	for from := 1; from <= p.Nodes; from++ {
 		t.Nodes = append(t.Nodes, trace.Node{ID: uint32(from), Name: p.name(from), Site: p.site(from), Guests: p.Guests})
@@ -244,7 +244,7 @@ func (p past) record() *trace.Trace {
 
 			series := p.series(random, t.SlotOf(time.Hour))
 			if link == last.link && slices.Contains([]int{from, to}, last.node) {
-				series = series.With(outage)
+				series = series.With(downtime)
 			}
 			t.Paths[trace.Path{From: uint32(from), To: uint32(to), Link: link}] = series
 		}

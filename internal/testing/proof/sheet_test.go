@@ -31,23 +31,23 @@ type window struct {
 	to           string
 }
 
-// sheetFault returns three outages, and between them short windows that lose 8 % of the packets to site b. A window's length
+// sheetFault returns three downtimes, and between them short windows that lose 8 % of the packets to site b. A window's length
 // says how many probes it loses. The hub's own count would include replies and other kinds of probes.
-func sheetFault(seed uint64) (outages, losses []window) {
+func sheetFault(seed uint64) (downtimes, losses []window) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	at := func(seconds time.Duration) time.Duration {
 		return seconds*time.Second + time.Duration(random.IntN(1000))*time.Millisecond
 	}
-	outages = []window{{at(10), 12 * time.Second, ""}, {at(36), 2500 * time.Millisecond, "a"}, {at(48), 1200 * time.Millisecond, "b"}}
+	downtimes = []window{{at(10), 12 * time.Second, ""}, {at(36), 2500 * time.Millisecond, "a"}, {at(48), 1200 * time.Millisecond, "b"}}
 
 	for second := time.Duration(0); second < 56; second++ {
 		w := window{second*time.Second + time.Duration(random.IntN(700))*time.Millisecond, time.Duration(1+random.IntN(2)) * probeEvery, "b"}
 		near := func(o window) bool { return w.from > o.from-time.Second/2 && w.from < o.from+o.length+time.Second/2 }
-		if !slices.ContainsFunc(outages, near) {
+		if !slices.ContainsFunc(downtimes, near) {
 			losses = append(losses, w)
 		}
 	}
-	return outages, losses
+	return downtimes, losses
 }
 
 // sheetFigures is the part of 'report --incident --json' that the page shows as figures.
@@ -57,15 +57,15 @@ type sheetFigures struct {
 	}
 	Figures struct {
 		Out, Back struct{ Lost int }
-		Outages   []struct {
+		Downtimes []struct {
 			From, To  time.Time
 			Direction checker.Direction
 			Presumed  bool
-		}
+		} `json:"outages"`
 	}
 }
 
-// TestSheet injects outages and loss between real agents beside real daemons. The sheet of the incident must have the injected
+// TestSheet injects downtimes and loss between real agents beside real daemons. The sheet of the incident must have the injected
 // figures on every node, also after a restart of its agent. With -artifacts the test keeps the sheets.
 func TestSheet(t *testing.T) {
 	lab.Require(t)
@@ -96,9 +96,9 @@ func TestSheet(t *testing.T) {
 				return p.State == checker.PathUp && p.Knet == checker.KnetConnected
 			})
 
-			outages, losses := sheetFault(seed + uint64(links))
+			downtimes, losses := sheetFault(seed + uint64(links))
 			begin := time.Now().Add(8 * time.Second)
-			injectWindows(t, l.Hub(), begin, slices.Concat(outages, losses))
+			injectWindows(t, l.Hub(), begin, slices.Concat(downtimes, losses))
 			if err := sleep(ctx, time.Until(begin)+72*time.Second); err != nil {
 				t.Fatal(err)
 			}
@@ -109,7 +109,7 @@ func TestSheet(t *testing.T) {
 			awaitPaths(ctx, t, running[:1], 2*links, func(p checker.Path) bool { return p.State == checker.PathUp })
 
 			for _, a := range running {
-				checkSheet(t, a.Node.Name(), sheetOf(ctx, t, a.Node, program), begin, outages, losses)
+				checkSheet(t, a.Node.Name(), sheetOf(ctx, t, a.Node, program), begin, downtimes, losses)
 			}
 			t.Log(l.Quality())
 		})
@@ -159,10 +159,10 @@ func sheetOf(ctx context.Context, t *testing.T, n *lab.Node, program string) (s 
 	return s
 }
 
-func checkSheet(t *testing.T, node string, s sheetFigures, begin time.Time, outages, losses []window) {
+func checkSheet(t *testing.T, node string, s sheetFigures, begin time.Time, downtimes, losses []window) {
 	f := s.Figures
-	if len(s.Pairs) == 0 || len(f.Outages) != len(outages) {
-		t.Errorf("%s: %+v, want the outages %v after %v", node, s, outages, begin)
+	if len(s.Pairs) == 0 || len(f.Downtimes) != len(downtimes) {
+		t.Errorf("%s: %+v, want the outages %v after %v", node, s, downtimes, begin)
 		return
 	}
 
@@ -174,8 +174,8 @@ func checkSheet(t *testing.T, node string, s sheetFigures, begin time.Time, outa
 	directions := map[string]checker.Direction{"": checker.DirectionBoth, out: checker.DirectionForward, back: checker.DirectionBackward}
 
 	var worst time.Duration
-	for n, want := range outages {
-		got, from := f.Outages[n], begin.Add(want.from)
+	for n, want := range downtimes {
+		got, from := f.Downtimes[n], begin.Add(want.from)
 		off := max(got.From.Sub(from).Abs(), got.To.Sub(from.Add(want.length)).Abs(), (got.To.Sub(got.From) - want.length).Abs())
 		if off > 100*time.Millisecond || got.Direction != directions[want.to] || got.Presumed {
 			t.Errorf("%s: outage %+v, want %v for %v, %v", node, got, from, want.length, directions[want.to])
@@ -186,7 +186,7 @@ func checkSheet(t *testing.T, node string, s sheetFigures, begin time.Time, outa
 
 	for site, got := range map[string]int{out: f.Out.Lost, back: f.Back.Lost} {
 		want := 0
-		for _, w := range slices.Concat(outages, losses) {
+		for _, w := range slices.Concat(downtimes, losses) {
 			if w.to == site || w.to == "" {
 				want += int(w.length / probeEvery)
 			}

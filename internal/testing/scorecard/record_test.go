@@ -177,7 +177,7 @@ func expectFigures(p *recorder, n *simulation.Node, r recorded, f fault.Fault) {
 		if f.OneWay && sheet.Back.Lost > way.Lost {
 			way = sheet.Back
 		}
-		expectShare("the sheet", float64(way.Scattered()), float64(way.Sent-way.InOutages))
+		expectShare("the sheet", float64(way.Scattered()), float64(way.Sent-way.InDowntimes))
 		expectShare("the list", float64(r.Period.Loss.Lost), float64(r.Period.Loss.Sent))
 
 		if counted := time.Duration(way.Sent) * r.sheet.Pairs[0].Slot.Duration(); (counted - (r.to - r.from)).Abs() > (r.to-r.from)/20+3*time.Second {

@@ -21,9 +21,9 @@ const (
 	allNodes
 )
 
-// newOutageCommand returns a subcommand of preflight that asks about taking something out of service. unnamed are the
+// newShutdownCommand returns a subcommand of preflight that asks about taking something out of service. unnamed are the
 // nodes that it means if none are named.
-func newOutageCommand(p *process, kind preflight.Kind, unnamed nodeChoice) *cobra.Command {
+func newShutdownCommand(p *process, kind preflight.Kind, unnamed nodeChoice) *cobra.Command {
 	cmd := commandOfKind(kind)
 	cmd.Long = kind.Summary + ". preflight changes nothing."
 
@@ -38,7 +38,7 @@ func newOutageCommand(p *process, kind preflight.Kind, unnamed nodeChoice) *cobr
 			who = unnamed
 		}
 
-		return r.askOutage(ctx, kind.FromArguments(args), who, ignoreGuests)
+		return r.askShutdown(ctx, kind.FromArguments(args), who, ignoreGuests)
 	})
 }
 
@@ -67,7 +67,7 @@ var stopAliases = []stopAlias{
 }
 
 func newStopAliasCommand(p *process, stop preflight.Kind, alias stopAlias) *cobra.Command {
-	cmd := newOutageCommand(p, stop, alias.unnamed)
+	cmd := newShutdownCommand(p, stop, alias.unnamed)
 	cmd.Use = alias.name + " [NODE...]"
 	cmd.Short = "The same as stop; without a node, " + alias.short
 	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, " + alias.long +
@@ -78,8 +78,8 @@ func newStopAliasCommand(p *process, stop preflight.Kind, alias stopAlias) *cobr
 	return cmd
 }
 
-// askOutage answers a question once.
-func (r *preflightRun) askOutage(ctx context.Context, q preflight.Question, who nodeChoice, ignoreGuests bool) (*preflight.Answer, error) {
+// askShutdown answers a question once.
+func (r *preflightRun) askShutdown(ctx context.Context, q preflight.Question, who nodeChoice, ignoreGuests bool) (*preflight.Answer, error) {
 	state, err := r.state(ctx)
 	if err != nil {
 		return nil, err
