@@ -63,9 +63,9 @@ func (s *State) resume(now time.Time, i *Incident) {
 
 	fault := s.Past[k]
 	switch sameLine := i.Cause == fault.Cause && !i.Alarmed() && i.fits(fault.Line); {
-	case !sameLine && i.resumed(): // In its first seconds it has looked like the line.
+	case !sameLine && i.resumed() && i.Silent == (i.Cause == Cut): // In its first seconds it has looked like the line.
 		i.Period = Period{From: instants.Later(i.Since, i.renewed), To: i.Period.To}
-	case !sameLine:
+	case !sameLine: // If it becomes a cut, beginCut takes it from the line.
 	case fault.Alarm.Raised() && i.shown():
 		s.Past = slices.Clone(s.Past)
 		s.Past[k].Period.Lasts = false

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -207,8 +208,13 @@ func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 	switch {
 	case !old.shown():
 	case s.goesOn(e, &old, true):
+		if old.Alarm.Raised() && !old.Alarm.Starts[0].Before(since) { // The cut has raised it.
+			old.Toll, old.Worst, old.Paged, old.Split = outage.Toll{}, Warning, time.Time{}, time.Time{}
+		}
 		old.outlast(e)
 		s.Past = old.end(e.Now, s.Past)
+		fallthrough
+	case old.resumed():
 		cut.Period = Period{From: since, Opened: e.Now}
 	default:
 		cut.Period = old.Period

@@ -39,7 +39,7 @@ type history struct {
 	// guessed says that Corosync had not decided about this side at the time of the last news.
 	guessed bool
 
-	// fencing says that a watchdog is about to run out. The news of that fence stands for any result.
+	// fencing is true while a watchdog is about to run out.
 	fencing bool
 
 	// long has the threats that have lasted for policy.VitalAfter, until their return is news.
@@ -60,7 +60,8 @@ func (o *Outage) enter(in *Input, phase Phase, at time.Time, d Detail) {
 	if phase != PhaseUnstable {
 		o.told = in.Now
 	}
-	o.guessed = (phase == PhaseDanger || phase == PhaseLastLink) && !in.Danger.Decided
+	announced := phase == PhaseUnstable || phase == PhaseFenced && o.toldLastLink
+	o.guessed = !announced && !in.Danger.Decided
 	o.notePhase()
 }
 
@@ -87,8 +88,9 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	}
 
 	// A ring that forms again and again has a new threat and a new result all the time.
-	onLastLink := o.toldLastLink && (d.FaultyLastLink || d.Has(BadLastLink))
+	onLastLink := o.toldLastLink && (d.FaultyLastLink || d.Has(BadLastLink) || o.fencing)
 	restless := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine || len(o.recent) >= policy.MaxMessages
+	corrects := o.guessed || o.Detail.Result && in.Now.Sub(o.At) < policy.CorrectsWithin
 
 	switch forced := d.Find(Forced, 0); {
 	case forced != nil: // Nothing else matters. Its result may follow a moment later.
@@ -107,7 +109,7 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	case in.Starting && o.Alarm.After(o.At) && o.Phase == PhaseDanger && o.hasResult(in): // It has not seen the cut begin.
 		o.enter(in, PhaseSplit, o.At, Detail{Result: true})
 	case d.Repaired, in.Starting:
-	case o.hasResult(in) && !o.fencing && (!restless || o.guessed && !onLastLink):
+	case o.hasResult(in) && (!restless || corrects && !onLastLink):
 		surprise := in.Toll.Result.Fate == ResultStopped && !o.Foreseen
 		o.enter(in, PhaseSplit, in.Now, Detail{Result: true, Expected: !surprise})
 	default:
@@ -187,7 +189,7 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 	case t.Kind == CutOff: // A warning that has had no result yet stands for it.
 		return !restless && (o.Phase != PhaseDanger || apart)
 	case t.Kind == Lost:
-		return lasts && !o.fencing && !slices.ContainsFunc(o.Fences, func(r Reset) bool { return r.Node == t.Node && r.At.After(t.Since.Add(-policy.Calm)) })
+		return lasts && !slices.ContainsFunc(o.Fences, func(r Reset) bool { return r.Node == t.Node && r.At.After(t.Since.Add(-policy.Calm)) })
 	}
 
 	return t.Kind == NoQuorum && lasts

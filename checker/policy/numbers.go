@@ -182,6 +182,9 @@ const (
 	// arrive together.
 	ResultFirst = 1500 * time.Millisecond
 
+	// CorrectsWithin is how long after a result a different one is always news. Chosen: the bulletins of its side have arrived by then.
+	CorrectsWithin = 3 * time.Second
+
 	// FencesTogether is how long the message about a fence waits for the next one. Derived: the LRMs of a site renew their
 	// watchdogs within 10 s of each other.
 	FencesTogether = 15 * time.Second
