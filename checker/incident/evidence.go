@@ -64,6 +64,9 @@ type Evidence struct {
 	Stopped     []uint32  // members whose Corosync has been gone for as long as a cut
 	TooBadForHA []Path    // an armed HA would not bear them alone
 
+	// Rebooting are the nodes that a bad line has fenced, until they have joined again.
+	Rebooting []uint32
+
 	// Entry is the key of the incident that is the entry of an outage that lasts, or "".
 	Entry string
 }

@@ -124,7 +124,7 @@ func (i *Incident) absorbPeriod(part *Incident) {
 
 // followPeriod adds the signs that are no symptoms: unusual round trips, the gaps of a line, and the periods of the paths.
 func (s *State) followPeriod(e *Evidence, i *Incident) {
-	if i.Unusual != nil {
+	if i.Unusual != nil && !i.Verdict.Repaired {
 		i.seenAt(e.Now)
 	}
 

@@ -160,11 +160,10 @@ func lossBefore(courses []*period.Course, from time.Time) float64 {
 }
 
 // lossHasStopped reports whether the paths have been without the loss of the fault for longer than chance explains.
-func (i *Incident) lossHasStopped(account *period.Account) bool {
+func (i *Incident) lossHasStopped(courses []*period.Course) bool {
 	const missedPackets, stoppedAfter = 20, 30 * time.Minute
 
 	var since period.Count
-	courses := i.courses(account)
 	for _, c := range courses {
 		if c.IsDown || i.hasLossOf(&c.Present, i.Period.Loss) {
 			return false
@@ -177,8 +176,10 @@ func (i *Incident) lossHasStopped(account *period.Account) bool {
 
 // lineIsRepaired reports whether the periods show that a loss or a queue has ended. Its symptoms and its forecast outlast it.
 // A fault that has paused before may come back, so only the policy can tell that it has ended.
-func (i *Incident) lineIsRepaired(account *period.Account) bool {
-	courses := i.courses(account)
+func (i *Incident) lineIsRepaired(e *Evidence) bool {
+	courses := slices.DeleteFunc(i.courses(e.Periods), func(c *period.Course) bool {
+		return c.IsDown && (slices.Contains(e.Rebooting, c.Path.A) || slices.Contains(e.Rebooting, c.Path.B))
+	})
 	counted := i.Period.Loss.Lost > 0
 	if len(courses) == 0 || !counted && i.Queue.Longest == 0 {
 		return false
@@ -197,5 +198,5 @@ func (i *Incident) lineIsRepaired(account *period.Account) bool {
 
 	ended := func(c *period.Course) bool { return len(c.Past) > 0 && c.Present.From.After(from) }
 
-	return counted && i.lossHasStopped(account) || !counted && slices.ContainsFunc(courses, ended)
+	return counted && i.lossHasStopped(courses) || !counted && slices.ContainsFunc(courses, ended)
 }

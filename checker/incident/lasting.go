@@ -140,7 +140,7 @@ func withoutOldest(past []Incident) []Incident {
 func (s *State) hasStopped(e *Evidence, fault *Incident) bool {
 	const missedGaps = 5
 
-	if e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && !fault.lossHasStopped(e.Periods) {
+	if e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && !fault.lossHasStopped(fault.courses(e.Periods)) {
 		return false
 	}
 	if fault.Line == nil || fault.Line.Interruptions.Count == 0 {

@@ -32,7 +32,7 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	}
 
 	clauses[0] = first
-	if fences := describe.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && facts.SideDecided(f) && f.Split.Partitions[0].Quorate {
+	if fences := facts.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && facts.SideDecided(f) && f.Split.Partitions[0].Quorate {
 		fenced := describe.FenceClauses(f, fences)
 		clauses = slices.Concat(fenced[:1], clauses[1:], fenced[1:])
 	}
@@ -245,7 +245,7 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 	others := facts.GroupOf(f, nodesOf(far, anyPartition))
 	hedge := checker.HedgeWord(len(nodesOf(far, isObserved)) < len(others.Nodes))
 
-	switch fences := describe.FencesOf(f, others.Nodes); {
+	switch fences := facts.FencesOf(f, others.Nodes); {
 	case len(far) == 0:
 		return format.Text{}
 	case len(running.Nodes)+len(undecided.Nodes) > 0 && fences != nil: // Their votes would suffice, but they have gone down.

@@ -28,6 +28,9 @@ type Danger struct {
 
 	// FaultyLastLink says that two nodes depend on a path that loses or delays packets.
 	FaultyLastLink bool
+
+	// Rebooting is true while nodes that such a path has fenced have yet to join again.
+	Rebooting bool
 }
 
 // Threat is one reason for an alarm.

@@ -88,7 +88,8 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	}
 
 	// A ring that forms again and again has a new threat and a new result all the time.
-	onLastLink := o.toldLastLink && (d.FaultyLastLink || d.Has(BadLastLink) || o.fencing)
+	badLink, fences := d.FaultyLastLink || d.Has(BadLastLink), o.fencing || d.Rebooting
+	onLastLink := o.toldLastLink && (badLink || fences)
 	restless := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine || len(o.recent) >= policy.MaxMessages
 	corrects := o.guessed || o.Detail.Result && in.Now.Sub(o.At) < policy.CorrectsWithin
 

@@ -18,35 +18,24 @@ import (
 // withoutFenced leaves out the silence of the nodes that a bad line has fenced, and of those that a cut has fenced on this
 // side. That silence is only an effect of the same fault.
 func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
+	symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool { return x.Cause <= incident.Cut && f.Reboots(x.Path) })
+
 	for k := range f.Resets {
 		r := &f.Resets[k]
-		holder := prev.Open.Holder(&r.Reset)
-		if holder == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
+		cut := prev.Open.Holder(&r.Reset)
+		if cut == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
 			continue
 		}
 
-		onThisSide := holder.Cause == incident.Cut && !f.Daemon.Quorate() && !holder.Place.Separates(f.Local.ID, r.Node)
+		onThisSide := cut.Cause == incident.Cut && !f.Daemon.Quorate() && !cut.Place.Separates(f.Local.ID, r.Node)
 		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
-			isEffect := holder.Slow() || onThisSide && !holder.Place.Separates(x.Path.A, x.Path.B)
+			isEffect := onThisSide && !cut.Place.Separates(x.Path.A, x.Path.B)
 
 			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
 		})
 	}
 
 	return symptoms
-}
-
-// FencesOf returns the fences that keep these nodes away. It returns nil unless there is one for each node.
-func FencesOf(f *facts.Facts, nodes []checker.NodeRef) (fences []outage.Reset) {
-	for _, n := range nodes {
-		k := slices.IndexFunc(f.Resets, func(r facts.ResetState) bool { return r.Node == n.ID && r.Fenced() && !r.Back })
-		if k < 0 {
-			return nil
-		}
-		fences = append(fences, f.Resets[k].Reset)
-	}
-
-	return fences
 }
 
 // FenceClauses says who was fenced and when, and then what has become of their guests, if they had any.

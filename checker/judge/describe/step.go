@@ -56,6 +56,8 @@ func WithoutIncident(f *facts.Facts) incident.Instruction {
 	}
 
 	switch absent := facts.NonMembers(f); {
+	case len(absent) > 0 && facts.FencesOf(f, absent) != nil:
+		return bringBack(f, absent, false)
 	case f.Split != nil || len(f.Damage) > 0: // Its incident opens in a moment.
 	case !f.Danger.Settled:
 		return readLogs(f)

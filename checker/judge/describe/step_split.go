@@ -52,7 +52,7 @@ func (tell Describer) splitAction(i *checker.Incident, paths incident.Target) (i
 		in.Target.Address = f.Device.Host
 	case silent && len(running) == 0:
 		in = workOn(f, incident.ActionStartOrRepair, lost, tell.Open)
-		in.Fenced = FencesOf(f, lost.Nodes) != nil
+		in.Fenced = facts.FencesOf(f, lost.Nodes) != nil
 	case silent: // One node that runs shows that the paths need repair.
 		in, mayBeOff = workOn(f, incident.ActionRepair, lost, tell.Open), lost.Nodes
 	case aloneWithoutSites(f, i, paths):

@@ -40,7 +40,7 @@ func readDanger(f *Facts, prev *Danger) Danger {
 	coming := o != nil && !o.Happened
 	d.Decided = d.CorosyncGone || o != nil && o.Transitive && SideDecided(f)
 	d.Loses = LacksQuorum(f) || o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID)
-	d.Repaired, d.FaultyLastLink = AwaitsRing(f), f.FaultyLastLink
+	d.Repaired, d.FaultyLastLink, d.Rebooting = AwaitsRing(f), f.FaultyLastLink, len(f.Rebooting) > 0
 	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming && !slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })
 
 	// A ring counts as unsettled for a minute. That says nothing once the network is sound.
@@ -75,10 +75,13 @@ func threats(f *Facts, d, prev *Danger) (all []outage.Threat) {
 	if f.Shutdown.FaultAt.Equal(f.Now) || prev.Has(outage.NoQuorum) && !f.Daemon.Quorate() {
 		add(outage.NoQuorum, 0, f.Shutdown.LostAt)
 	}
+	away := func(node uint32) bool { return f.Absent(node) && !f.Daemon.NotRunning() }
 	for _, p := range f.Peers {
 		id := p.Node.ID
-		if p.IsLoss() || prev.Find(outage.Lost, id) != nil && f.Absent(id) && !f.Daemon.NotRunning() {
+		if p.IsLoss() || prev.Find(outage.Lost, id) != nil && away(id) {
 			add(outage.Lost, id, f.Now)
+		} else if fences := FencesOf(f, []checker.NodeRef{f.Ref(id)}); fences != nil && away(id) { // This node may have booted since.
+			add(outage.Lost, id, fences[0].At)
 		}
 	}
 

@@ -42,6 +42,7 @@ func Evidence(f *Facts, open incident.Open) incident.Evidence {
 		Site:        f.siteOfNode,
 		Members:     f.nodesOfSite,
 		Absent:      f.Absent,
+		Rebooting:   f.Rebooting,
 		Pair:        f.Pair,
 		Carried:     f.Carried,
 		FullPorts:   f.FullPorts,

@@ -21,7 +21,30 @@ func FaultLasts(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || v.ActiveLevel > policy.Unusual && !v.Expected(f.Now) && !v.LossIsOver(f.Now))
 
-	return !v.Repaired && (f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i))
+	evident := f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
+
+	return evident && !v.Repaired && !linkIsBack(f, i)
+}
+
+// linkIsBack reports whether the link that an incident has taken down works again between the nodes that run. The nodes that it
+// has cost keep its evidence fresh until they have booted.
+func linkIsBack(f *Facts, i *checker.Incident) (back bool) {
+	if len(f.Rebooting) == 0 || i.Cause != incident.Cut || i.Place.Link == incident.AllLinks {
+		return false
+	}
+
+	for _, g := range f.Grades {
+		away := func(node uint32) bool { return slices.Contains(f.Rebooting, node) && f.Absent(node) }
+		switch {
+		case !i.Place.Concerns(g.Path), away(g.Path.A), away(g.Path.B):
+		case g.Health == LinkDown:
+			return false
+		case g.Health == linkWorks:
+			back = true
+		}
+	}
+
+	return back
 }
 
 // ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is over in a moment and has

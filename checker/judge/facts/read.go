@@ -62,6 +62,7 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.ownSide = readOwnSide(f, prev.ownSide)
 	f.OwnSide = next.ownSide
 	next.Forced = f.OwnSide.Result == outage.ResultForced
+	f.Rebooting = readRebooting(f, prev.HA.Resets, prev.Incidents.Open)
 	f.Grades = readGrades(f)
 	f.Damage = damageOf(f.Grades)
 	f.FaultyLastLink, f.Relieved = readFaultyLastLink(f, prev.Incidents.Open), readRelieved(f)

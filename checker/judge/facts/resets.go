@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -25,7 +26,8 @@ type ResetState struct {
 	Down []downGuest `json:",omitempty"`
 
 	// Back says that the node has been heard since it went down.
-	Back bool `json:",omitempty"`
+	Back   bool `json:",omitempty"`
+	backAt time.Time
 
 	// Delayed is when HA last could not start guests, or has last started one of them.
 	Delayed time.Time `json:",omitzero"`
@@ -237,6 +239,9 @@ func followReset(f *Facts, r *ResetState) {
 	if r.WentDown() {
 		wrote := n != nil && lastWrite(&n.in).After(instants.Later(r.At, r.Since).Add(proxmox.LRMRound))
 		r.Back = r.Back || wrote || w.Booted.After(r.Since) || r.Node == f.Local.ID
+		if r.Back {
+			r.backAt = cmp.Or(r.backAt, f.Now)
+		}
 		if haIsHeldUp(f) && (r.Delayed.IsZero() || r.awaitsHA(f)) {
 			r.Delayed = f.Now
 		}
@@ -253,6 +258,27 @@ func (r *ResetState) Silenced(now time.Time) bool {
 	}
 
 	return r.Fenced() && !r.Back
+}
+
+// readRebooting returns the nodes that a bad line has fenced, until they have had the time to join again. Their silence is only an
+// effect of that line, and says nothing about any link.
+func readRebooting(f *Facts, resets []ResetState, open incident.Open) (nodes []uint32) {
+	for k := range resets {
+		r := &resets[k]
+		joins := r.Fenced() && (r.backAt.IsZero() || f.Within(r.backAt, JoinWithin))
+		away := r.Node != f.Local.ID && r.Silenced(f.Now)
+
+		if holder := open.Holder(&r.Reset); holder != nil && holder.Slow() && (away || joins) {
+			nodes = append(nodes, r.Node)
+		}
+	}
+
+	return nodes
+}
+
+// Reboots reports whether a node at an end of a path is one of Rebooting.
+func (f *Facts) Reboots(p incident.Path) bool {
+	return slices.Contains(f.Rebooting, p.A) || slices.Contains(f.Rebooting, p.B)
 }
 
 // afterBoot returns what came of a countdown, given that the node has started again since it began.
@@ -313,4 +339,17 @@ func faultBehind(f *Facts, r *outage.Reset) checker.Cause {
 	}
 
 	return checker.CauseWords(cause).Fault
+}
+
+// FencesOf returns the fences that keep these nodes away. It returns nil unless there is one for each node.
+func FencesOf(f *Facts, nodes []checker.NodeRef) (fences []outage.Reset) {
+	for _, n := range nodes {
+		k := slices.IndexFunc(f.Resets, func(r ResetState) bool { return r.Node == n.ID && r.Fenced() && !r.Back })
+		if k < 0 {
+			return nil
+		}
+		fences = append(fences, f.Resets[k].Reset)
+	}
+
+	return fences
 }

@@ -151,3 +151,22 @@
   never: [cmapctl, systemctl restart, othing needs repair]
   most: 8
   keeps: ["true"]
+
+- name: nodes-boot-one-by-one-after-the-repair
+  kind: outage-line
+  seed: 5
+  cluster: {sites: [2, 2], links: 2, device: {algorithm: ffsplit, tiebreaker: lowest}}
+  nightly: true
+  armed: true
+  bootafter: 60s
+  faults:
+    - {from: 15s, until: 185s, what: loss, loss: 0.15, nodes: [3, 4], link: 0}
+    - {from: 15s, until: 185s, what: jitter, wait: 70ms, spread: normal, step: 100ms, nodes: [3, 4], link: 0}
+    - {from: 60s, until: 185s, what: silence, nodes: [3, 4], link: 1}
+  tail: 220s
+  told:
+    - {after: 60s, by: 66s, severity: critical, says: repair link 1}
+    - {after: 300s, says: guests run again}
+  never: [the network of, still missing]
+  most: 9
+  keeps: ["true", no early all-clear]
