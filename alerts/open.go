@@ -45,6 +45,7 @@ func (l *ledger) aboutOpen(now time.Time, s Input) (all []due) {
 func (l *ledger) compare(now time.Time, a *checker.Alert, name string, s Input) (due, bool) {
 	e, told, closed := l.lastMessage(now, a, name, s)
 	repeats := told && l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat
+	easeIsDue := (a.Repaired || now.Sub(e.At) >= policy.UpdateEvery) && !s.Report.Alerts.GoodNewsWaits
 	message := func(reason Reason) (due, bool) {
 		return due{Notification: Notification{Reason: reason, Severity: a.Severity, Phase: a.Phase}}, true
 	}
@@ -61,7 +62,7 @@ func (l *ledger) compare(now time.Time, a *checker.Alert, name string, s Input) 
 	case !told:
 	case a.Due && (a.Severity > e.Severity || e.Phase == outage.PhaseRecovered && a.Phase.Bad() && l.outlasts(now, a, name)):
 		return message(Worse)
-	case a.Severity < e.Severity && now.Sub(e.At) >= policy.UpdateEvery && !s.Report.Alerts.GoodNewsWaits && l.mayEase(now, name, s.Peers):
+	case a.Severity < e.Severity && easeIsDue && l.mayEase(now, name, s.Peers):
 		return message(Eased)
 	case l.hasNewDetail(now, a, name):
 		return message(Update)

@@ -48,6 +48,9 @@ type Alert struct {
 	// Urgent says that it passes the limit of messages, and Once that it has no reminders.
 	Urgent, Once bool
 
+	// Repaired is true if its fault has come once, and is known to have ended. Its page is then taken back without a wait.
+	Repaired bool
+
 	// News has the events that need a message at once, the most important first.
 	News []News
 

@@ -245,6 +245,9 @@ func headline(n alerts.Notification, i *checker.Incident) string {
 	}
 
 	why := map[alerts.Reason]string{alerts.NewCause: "other cause: ", alerts.Repeat: "still: "}
+	if i.Verdict.Repaired {
+		why[alerts.Eased] = "the fault has ended: "
+	}
 	if fence := i.Effect(incident.EffectMayFence); !fence.IsZero() {
 		return fmt.Sprintf("%s%s; %s", why[n.Reason], i.Fault.Text, fence)
 	}

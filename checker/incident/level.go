@@ -274,7 +274,7 @@ func (i *Incident) followLevel(now time.Time, isEntry bool) {
 	switch {
 	case removed:
 		severity = OK
-	case v.Level == policy.Urgent, isEntry:
+	case v.Level == policy.Urgent && (i.Alarmed() || !v.Repaired), isEntry: // The page about a line is taken back at its repair.
 		severity = Critical
 	case i.shown() && (v.Level == policy.Noted || alarmIsOver):
 		severity = OK

@@ -80,7 +80,6 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	}
 	if o.told.IsZero() {
 		o.told, o.guessed = o.At, o.Phase == PhaseDanger
-		o.toldLastLink = !first && in.Cause.LastLink
 	}
 	o.notePhase()
 	if o.decided = cmp.Or(o.decided, in.Now); !d.Decided {

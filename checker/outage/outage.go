@@ -146,6 +146,9 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	}
 	alarms = alarms.Step(in.Now, o.raised)
 
+	if in.Starting && in.Cause.LastLink && o.Phase.Bad() { // The last run has told it.
+		o.toldLastLink = true
+	}
 	o.followFences(&in)
 	if threatened {
 		o.followThreats(&in, alarms.Unstable())

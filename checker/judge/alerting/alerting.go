@@ -113,7 +113,7 @@ var haLink = incident.KindHALink.Traits().Key
 func ofFault(r *checker.Report, i *checker.Incident) checker.Alert {
 	a := r.AlertOf(i)
 	a.Held = a.Held || waitsForOutage(r, i)
-	a.Due = isDue(r.At, i)
+	a.Due, a.Repaired = isDue(r.At, i), i.Verdict.Repaired && i.Verdict.Occurrences().Count <= 1
 	a.Urgent = i.Traits().Kind == incident.KindForcedQuorum
 	a.Once = i.Traits().Once || i.Verdict.Level == policy.Unusual && !i.Worsens()
 	a.Intermittent = isIntermittent(r, i)
