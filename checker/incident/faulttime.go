@@ -124,7 +124,8 @@ func (i *Incident) absorbPeriod(part *Incident) {
 
 // followPeriod adds the signs that are no symptoms: unusual round trips, the gaps of a line, and the periods of the paths.
 func (s *State) followPeriod(e *Evidence, i *Incident) {
-	if i.Unusual != nil && !i.Verdict.Repaired {
+	// The rise after a queue takes most of a minute to fade.
+	if i.Unusual != nil && !i.Verdict.Repaired && (!HasQueue(i) || slices.ContainsFunc(i.courses(e.Periods), i.showsIn)) {
 		i.seenAt(e.Now)
 	}
 

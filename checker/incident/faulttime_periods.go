@@ -190,8 +190,7 @@ func (i *Incident) lineIsRepaired(e *Evidence) bool {
 		return p.Condition == period.Sound && p.From.After(from.Add(timeError)) && p.To.Sub(p.From) >= policy.Apart
 	}
 	for _, c := range courses {
-		raised := i.Unusual != nil && (c.Present.RoundTrip.Typical-i.Unusual.Usual.Mean).Duration() >= policy.UnusualDelay/2
-		if c.IsDown || c.Present.Condition != period.Sound || raised || slices.ContainsFunc(c.Past, pause) {
+		if i.showsIn(c) || slices.ContainsFunc(c.Past, pause) {
 			return false
 		}
 	}
@@ -199,4 +198,11 @@ func (i *Incident) lineIsRepaired(e *Evidence) bool {
 	ended := func(c *period.Course) bool { return len(c.Past) > 0 && c.Present.From.After(from) }
 
 	return counted && i.lossHasStopped(courses) || !counted && slices.ContainsFunc(courses, ended)
+}
+
+// showsIn reports whether a path is not sound now, or still has the unusual round trips of the incident.
+func (i *Incident) showsIn(c *period.Course) bool {
+	raised := i.Unusual != nil && (c.Present.RoundTrip.Typical-i.Unusual.Usual.Mean).Duration() >= policy.UnusualDelay/2
+
+	return c.IsDown || c.Present.Condition != period.Sound || raised
 }

@@ -122,9 +122,10 @@ func hasReportedSince(f *Facts, r *ResetState) bool {
 	return f.In.Proxmox.Reported[r.Name] > at.Add(proxmox.LRMRound).Unix() || f.Ago(at) > forgottenAfter
 }
 
-// awaitsHA reports whether HA still has time to start the guests of a node that went down.
+// awaitsHA reports whether HA still has time to start the guests of a node that went down. A node that returns keeps its
+// guests, and has to wait for its own old lock.
 func (r *ResetState) awaitsHA(f *Facts) bool {
-	return f.Ago(instants.Later(instants.Later(r.At, r.Since), r.Delayed)) < recoveredWithin
+	return f.Ago(slices.MaxFunc([]time.Time{r.At, r.Since, r.Delayed, r.backAt}, time.Time.Compare)) < recoveredWithin
 }
 
 // awaited returns the services that are down since the reset, and that HA is expected to start.
