@@ -60,6 +60,9 @@ func (s *State) agree(e *Evidence) {
 		if !disputed && ripe && !s.over(t) && !s.faded(e.Now, t) {
 			i := s.begin(e, t.Named, t.Cause, t.Since)
 			i.Warned = t.Warned
+			if t.Cause == Cut && !t.Paged.IsZero() { // This node was off. The token that its return costs is not that of a short gap.
+				i.gap = max(i.gap, s.began.Sub(t.Since))
+			}
 			i.learn(e, t)
 		}
 	}
