@@ -11,9 +11,25 @@ groups:
         expr: quorumwatch_path_worst_gap_seconds{window="1m"} / on (cluster, instance) group_left () quorumwatch_token_timeout_seconds
       - record: peer_link_direction:quorumwatch_loss:ratio_rate5m
         expr: rate(quorumwatch_path_probes_lost_total[5m]) / on (cluster, instance, peer, link) group_left () rate(quorumwatch_path_probes_sent_total[5m])
+      - record: cluster:quorumwatch_outage:max
+        expr: max by (cluster) (quorumwatch_outage or quorumwatch_standing{state="not-safe"})
 
+      # This is the only critical alert of an outage. Its cause is no label, because a new label would make a new alert.
+      - alert: QuorumwatchNotSafe
+        expr: cluster:quorumwatch_outage:max == 1
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.cluster }}: nodes have lost quorum or were fenced, or are about to be
+            {{- with printf "topk(1, count by (cause) (quorumwatch_outage{cluster=%q}))" $labels.cluster | query }}, cause: {{ . | first | label "cause" }}{{ end }}.
+            Do not run pvecm expected
+          runbook_url: >-
+            https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#
+            {{- with printf "topk(1, count by (cause) (quorumwatch_outage{cluster=%q}))" $labels.cluster | query }}{{ . | first | label "cause" }}{{ else }}quorum{{ end }}
       - alert: QuorumwatchIncident
-        expr: max by (cluster, incident, cause) (quorumwatch_incidents{severity="critical"})
+        expr: |
+          max by (cluster, incident, cause) (quorumwatch_incidents{severity="critical"})
+            unless on (cluster) max_over_time(cluster:quorumwatch_outage:max[2m]) == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }}: incident {{ $labels.incident }} is critical, cause: {{ $labels.cause }}"
@@ -29,7 +45,7 @@ groups:
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#{{ $labels.cause }}"
       - alert: QuorumwatchQuorumLost
         expr: min by (cluster, instance) (quorumwatch_quorate) == 0
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }}: {{ $labels.instance }} has no quorum"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum"
@@ -37,21 +53,15 @@ groups:
         expr: |
           min by (cluster, node) (quorumwatch_fence_reset_seconds{bound="earliest"})
             and on (cluster, node) max by (cluster, node) (quorumwatch_fence_reset_seconds{bound="latest"}) > 0
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }}: the watchdog of {{ $labels.node }} may fence it in {{ $value | printf \"%.0f\" }} s. Do not run pvecm expected"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#cut"
-      - alert: QuorumwatchNotSafe
-        expr: max by (cluster) (quorumwatch_standing{state="not-safe"}) == 1
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.cluster }}: not safe: a node has lost quorum, or is about to lose it or to be fenced"
-          runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum"
       # The page shows At risk at once. The minute lets a daemon restart without an alert.
       - alert: QuorumwatchAtRisk
         expr: |
           max by (cluster) (quorumwatch_standing{state="at-risk"}) == 1
-            unless max by (cluster) (quorumwatch_standing{state="not-safe"}) == 1
+            unless cluster:quorumwatch_outage:max == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -60,7 +70,7 @@ groups:
       - alert: QuorumwatchNoReserve
         expr: |
           cluster:quorumwatch_margin:min < 0.5 and on (cluster) min by (cluster) (quorumwatch_votes{type="spare"}) == 0
-            unless on (cluster) quorumwatch_standing{state="not-safe"} == 1
+            unless on (cluster) max_over_time(cluster:quorumwatch_outage:max[10m]) == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }}: no vote may be lost, and the worst token gap left {{ $value | humanizePercentage }} of the timeout"
@@ -81,7 +91,9 @@ groups:
           summary: "{{ $labels.cluster }}: the loss of one more vote costs the quorum"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum"
       - alert: QuorumwatchDeviceLost
-        expr: min by (cluster) (quorumwatch_device_reachable) == 0 and on (cluster) quorumwatch_device_problem{problem!~"lossy|heuristics"}
+        expr: |
+          min by (cluster) (quorumwatch_device_reachable) == 0 and on (cluster) quorumwatch_device_problem{problem!~"lossy|heuristics"}
+            unless on (cluster) cluster:quorumwatch_outage:max == 1
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -63,7 +63,7 @@ tests:
       - eval_time: 76m
         alertname: QuorumwatchQuorumLost
         exp_alerts:
-          - exp_labels: {cluster: c, instance: a, severity: critical}
+          - exp_labels: {cluster: c, instance: a, severity: warning}
             exp_annotations:
               summary: "c: a has no quorum"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum
@@ -137,7 +137,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations:
-              summary: "c: not safe: a node has lost quorum, or is about to lose it or to be fenced"
+              summary: "c: nodes have lost quorum or were fenced, or are about to be. Do not run pvecm expected"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum
       - {eval_time: 7m, alertname: QuorumwatchAtRisk}
       - {eval_time: 7m, alertname: QuorumwatchNotSafe}
@@ -154,8 +154,37 @@ tests:
       - eval_time: 15s
         alertname: QuorumwatchNodeResets
         exp_alerts:
-          - exp_labels: {cluster: c, node: b, severity: critical}
+          - exp_labels: {cluster: c, node: b, severity: warning}
             exp_annotations:
               summary: "c: the watchdog of b may fence it in 48 s. Do not run pvecm expected"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#cut
       - {eval_time: 90s, alertname: QuorumwatchNodeResets}
+
+  - name: a lossy line is cut, and all that follows is one critical alert with the cause of the outage
+    interval: 15s
+    input_series:
+      - {series: 'quorumwatch_outage{cluster="c",instance="a",cause="cut"}', values: "_x4 1x16 stale"}
+      - {series: 'quorumwatch_outage{cluster="c",instance="b",cause="cut"}', values: "_x4 1x16 stale"}
+      - {series: 'quorumwatch_standing{cluster="c",instance="a",state="not-safe"}', values: "0x3 1x12 0x20"}
+      - {series: 'quorumwatch_incidents{cluster="c",instance="a",incident="4,5@0",cause="loss",severity="critical"}', values: "_x4 1x18 stale"}
+      - {series: 'quorumwatch_incidents{cluster="c",instance="b",incident="4,5@1",cause="cut",severity="critical"}', values: "_x4 1x18 stale"}
+      - {series: 'quorumwatch_quorate{cluster="c",instance="b"}', values: "1x3 0x12 1x20"}
+      - {series: 'quorumwatch_fence_reset_seconds{cluster="c",instance="b",node="b",bound="earliest"}', values: "_x4 48 33 18 stale"}
+      - {series: 'quorumwatch_fence_reset_seconds{cluster="c",instance="b",node="b",bound="latest"}', values: "_x4 58 43 28 stale"}
+      - {series: 'quorumwatch_margin_ratio{cluster="c",instance="a",window="10m"}', values: "0.9x3 0x40"}
+      - {series: 'quorumwatch_votes{cluster="c",instance="a",type="spare"}', values: "1x3 0x40"}
+      - {series: 'quorumwatch_device_reachable{cluster="c",instance="b",node="b"}', values: "1x3 0x12 1x20"}
+      - {series: 'quorumwatch_device_problem{cluster="c",instance="b",node="b",problem="unreachable"}', values: "_x4 1x12 stale"}
+    promql_expr_test:
+      - {eval_time: 90s, expr: 'count(ALERTS{severity="critical"})', exp_samples: [{labels: "{}", value: 1}]}
+      - {eval_time: 225s, expr: 'count(ALERTS{severity="critical"})', exp_samples: [{labels: "{}", value: 1}]}
+      - {eval_time: 285s, expr: 'count(ALERTS{severity="critical"})', exp_samples: [{labels: "{}", value: 1}]}
+      - {eval_time: 330s, expr: 'count(ALERTS{severity="critical"})', exp_samples: []}
+    alert_rule_test:
+      - eval_time: 90s
+        alertname: QuorumwatchNotSafe
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations:
+              summary: "c: nodes have lost quorum or were fenced, or are about to be, cause: cut. Do not run pvecm expected"
+              runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#cut

@@ -130,6 +130,9 @@ func (s *sender) general() {
 	for i := range r.Incidents {
 		s.gauge(incidents, 1, r.Incidents[i].Key, r.Incidents[i].Cause.String(), r.Incidents[i].Severity.String())
 	}
+	if k := slices.IndexFunc(r.Alerts.Open, func(a checker.Alert) bool { return a.Outage != nil }); k >= 0 {
+		s.gauge(openOutage, 1, r.Alerts.Open[k].Incident.Traits().Runbook)
+	}
 	if r.Silence != nil {
 		s.seconds(silence, r.Silence.Left)
 	} else {

@@ -9,6 +9,7 @@ var (
 	severity         = desc("severity", "Severity of the worst incident or finding: 0 none, 1 info, 2 warning, 3 critical.")
 	findings         = desc("findings", "Current findings, by code and severity.", "code", "severity")
 	incidents        = desc("incidents", "Open incidents, by key, cause and severity.", "incident", "cause", "severity")
+	openOutage       = desc("outage", "1 from a danger to the cluster until its guests run again, with the section of the runbooks for its cause; absent otherwise.", "cause")
 	silence          = desc("silence_seconds", "Remaining time without messages, set by 'quorumwatch silence'; 0: messages are sent.")
 	token            = desc("token_timeout_seconds", "The effective token timeout.")
 	tokenWarning     = desc("token_warning_seconds", "Token delay at which Corosync itself first logs a warning; absent if it never does.")
