@@ -46,7 +46,7 @@ func newCheckCommand(p *process) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "List what would cost this cluster a fence, or test the path to a new site",
+		Short: "List what would cost this cluster a fence, or test a new site",
 		Long: `check lists what to change in this cluster, the most dangerous first, each with its step. It
 examines the network, the votes and links, Corosync's version and timers, this host's interfaces,
 the agents, and the jobs of Proxmox VE. Its answer fits on one screen, and --all prints the rest.

@@ -18,7 +18,7 @@ type task struct {
 	words             []string // People try these as commands.
 }
 
-// firstTasks are the first thing in the help: one for each of the most used commands.
+// firstTasks are the first thing in the man page: one for each of the most used commands.
 var firstTasks = []task{
 	{"Is the cluster safe now?", "status", nil},
 	{"What is going on, live?", "top", []string{"watch"}},
@@ -50,7 +50,7 @@ const pageHint = "the agent serves the web page at http://127.0.0.1:8412/; " +
 
 var tasks = slices.Concat(firstTasks, moreTasks)
 
-// introduction returns the text at the top of the help.
+// introduction returns the text at the top of the man page.
 func introduction() string {
 	return `quorumwatch runs beside a Proxmox VE or Corosync cluster, and shows how far the cluster is from
 losing its token, its membership, its quorum and its nodes, before it happens.
@@ -72,17 +72,52 @@ func taskLines(list []task) string {
 func init() {
 	cobra.EnableCommandSorting = false // The most used command of a group is its first.
 	cobra.AddTemplateFunc("flagSections", flagSections)
-	cobra.AddTemplateFunc("manual", manual.Where)
+	cobra.AddTemplateFunc("overview", overview)
 }
 
-// usageTemplate adapts cobra's template. The help of the program itself ends with the place of the manual.
+// overview is the help of the program itself. It fits a small terminal, because only the first group has descriptions.
+func overview(root *cobra.Command) string {
+	var most, more strings.Builder
+	for k, group := range root.Groups() {
+		var names []string
+		for _, cmd := range root.Commands() {
+			switch {
+			case cmd.GroupID != group.ID || !cmd.IsAvailableCommand():
+			case k == 0:
+				fmt.Fprintf(&most, "  %-11s%s\n", cmd.Name(), cmd.Short)
+			default:
+				names = append(names, cmd.Name())
+			}
+		}
+		if k > 0 {
+			fmt.Fprintf(&more, "  %-21s%s\n", group.Title, strings.Join(names, ", "))
+		}
+	}
+
+	return `quorumwatch warns before a Proxmox VE cluster loses quorum and fences its nodes.
+Usage: quorumwatch COMMAND [flags]
+
+Most used:
+` + most.String() + `
+More commands:
+` + more.String() + `
+After a command, --help explains its flags.
+` + manual.Where() + "\n"
+}
+
+// helpTemplate adapts cobra's template.
+func helpTemplate(standard string) string {
+	return "{{if .HasParent}}" + standard + "{{else}}{{overview .}}{{end}}"
+}
+
+// usageTemplate adapts cobra's template.
 func usageTemplate(standard string) string {
 	changes := strings.NewReplacer(
 		".LocalFlags.FlagUsages ", "flagSections .LocalFlags ",
 		".InheritedFlags.FlagUsages ", "flagSections .InheritedFlags ",
 	)
 
-	return changes.Replace(standard) + "{{if not .HasParent}}{{manual}}\n{{end}}"
+	return changes.Replace(standard)
 }
 
 // flagSections lists flags. Those for the login come last, because few people need them.

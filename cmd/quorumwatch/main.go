@@ -86,6 +86,7 @@ func newRootCommand(p *process) *cobra.Command {
 	root.SetOut(p.out)
 	root.SetErr(p.err)
 	root.SetVersionTemplate("quorumwatch {{.Version}}\n")
+	root.SetHelpTemplate(helpTemplate(root.HelpTemplate()))
 	root.SetUsageTemplate(usageTemplate(root.UsageTemplate()))
 	root.SetFlagErrorFunc(flagError)
 	add := func(group string, commands ...*cobra.Command) {
@@ -96,9 +97,8 @@ func newRootCommand(p *process) *cobra.Command {
 		root.AddCommand(commands...)
 	}
 	add("Most used", newStatusCommand(p), newTopCommand(p), newPreflightCommand(p), newIncidentsCommand(p),
-		newExplainCommand(p), newPlanCommand(p), newSilenceCommand(p))
-	add("Show it to others", newReportCommand(p), newDemoCommand(p))
-	add("Check and tune", newLintCommand(p), newCheckCommand(p), newAdviseCommand(p), newReplayCommand(p))
+		newExplainCommand(p), newPlanCommand(p), newSilenceCommand(p), newCheckCommand(p), newReportCommand(p), newDemoCommand(p))
+	add("Tune Corosync", newLintCommand(p), newAdviseCommand(p), newReplayCommand(p))
 	add("Measure any hosts", newMeshCommand(p), newMTUCommand(p), newReflectCommand(p))
 	add("Setup", newAgentCommand(p), newConfigCommand(p), newAlertsCommand(p), newProxmoxCommand(p), newHubCommand(p),
 		newManCommand(), newMollyGuardCommand(p), newVersionCommand(p))

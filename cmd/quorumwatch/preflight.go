@@ -23,7 +23,7 @@ import (
 )
 
 func newPreflightCommand(p *process) *cobra.Command {
-	cmd := parent("preflight", "Ask whether you may stop a node, a site, a link or the QDevice, or migrate")
+	cmd := parent("preflight", "Ask whether you may reboot a node, stop a site or link, or migrate")
 	for _, kind := range preflight.Kinds() {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))

@@ -38,7 +38,7 @@ func newReportCommand(p *process) *cobra.Command {
 	var publish, key string
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "Write a page with state, history and routes for a colleague or a provider",
+		Short: "Write a page with the evidence, for a colleague or a provider",
 		Long: `report asks the agent of this node for its report and history. Then it looks at the route to each
 peer: it sends pings, a traceroute and packets of many sizes, and reads the interfaces, their
 counters and the routes. The result is one HTML page, which needs neither a server nor the network.

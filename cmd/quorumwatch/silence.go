@@ -30,7 +30,7 @@ func newSilenceCommand(p *process) *cobra.Command {
 	var reason, fault string
 	cmd := &cobra.Command{
 		Use:   "silence [TIME|off]",
-		Short: "Suppress the messages of all nodes for a while, or about one fault",
+		Short: "Pause all messages for a while, or those about one fault",
 		Long: `silence suppresses the messages of all agents in the cluster, for planned work. Incidents that
 are still open at its end are reported then. A node that loses quorum sends messages anyway.
 Without an argument, silence shows the current state.

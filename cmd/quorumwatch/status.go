@@ -29,7 +29,7 @@ type statusRun struct {
 	*process
 	agents                agentFlag
 	nagios, checkmk, json bool
-	line                  bool
+	line, all             bool
 	columns               int
 	timeout               time.Duration
 }
@@ -38,8 +38,9 @@ func newStatusCommand(p *process) *cobra.Command {
 	s := &statusRun{process: p}
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Is the cluster safe now? For one or many clusters, and for monitoring",
-		Long: `status prints what 'quorumwatch top' shows, once. It only reads the agent's report, and never waits
+		Short: "Is the cluster safe now? For people, and for monitoring",
+		Long: `status prints the state, what to do, and the map. With --all it adds what each next failure would
+cost, the margin, every path, and what to improve. It only reads the agent's report, and never waits
 for Corosync or /etc/pve.
 
 With several --agent, or with the key clusters in the configuration, it prints one line for each
@@ -51,6 +52,7 @@ uses that (docs/monitors.md).
 Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown or an error, such as
 a mistake in the configuration. Of several clusters the worst counts, in the order 2, 1, 3, 0.`,
 		Example: `  quorumwatch status
+  quorumwatch status --all
   quorumwatch status --agent pve1 --agent pve7 --agent-token file:/etc/quorumwatch/pve.token
   quorumwatch status --line
   quorumwatch status --nagios
@@ -69,13 +71,14 @@ a mistake in the configuration. Of several clusters the worst counts, in the ord
 		"(default: all configured clusters, else this node's)")
 
 	flags := cmd.Flags()
+	flags.BoolVar(&s.all, "all", false, "also print the next failures, the margin, every path, and what to improve")
 	flags.BoolVar(&s.line, "line", false, "print one line about this node's cluster, or that of --agent; nothing if it is Safe")
 	flags.BoolVar(&s.nagios, "nagios", false, "print in the format of Nagios, Icinga and others")
 	flags.BoolVar(&s.checkmk, "checkmk", false, "print in the format of a local check of Checkmk")
 	flags.BoolVar(&s.json, "json", false, "print the whole report (docs/report-schema.md), or the list of several clusters")
 	flags.IntVar(&s.columns, "columns", 0, columnsUsage)
 	flags.DurationVar(&s.timeout, "timeout", 0, "`duration` in which an agent must answer (default: 3s, for several clusters 2s, with --line 200ms)")
-	cmd.MarkFlagsMutuallyExclusive("nagios", "checkmk", "json", "line")
+	cmd.MarkFlagsMutuallyExclusive("nagios", "checkmk", "json", "line", "all")
 
 	return cmd
 }
@@ -173,7 +176,11 @@ func (s *statusRun) writeReport(w io.Writer, reply text.Reply) (whatif.Answer, e
 
 	out := text.Writer{Columns: textWidth(s.out, s.columns)}
 	var page strings.Builder
-	_ = top.Print(&page, reply.Report, out.Columns) // A Builder does not fail.
+	write := top.PrintBrief
+	if s.all {
+		write = top.Print
+	}
+	_ = write(&page, reply.Report, out.Columns) // A Builder does not fail.
 	if _, err := io.WriteString(w, page.String()); err != nil {
 		return status, err
 	}

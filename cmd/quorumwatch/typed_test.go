@@ -107,3 +107,40 @@ func TestHelpBeginsWithMostUsed(t *testing.T) {
 		}
 	}
 }
+
+// TestHelpFitsOneScreen also checks that the help lists each command once.
+func TestHelpFitsOneScreen(t *testing.T) {
+	const rows, columns = 23, 80
+
+	_, out, _ := runCommand(t, "--help")
+
+	var listed []string
+	height := 0
+	for line := range strings.Lines(out) {
+		height += (len(line) + columns - 2) / columns
+		if line == "\n" {
+			height++
+		}
+
+		switch _, names, isGroup := strings.Cut(line, ":  "); {
+		case !strings.HasPrefix(line, "  "):
+		case isGroup:
+			listed = append(listed, strings.Fields(strings.ReplaceAll(names, ",", ""))...)
+		default:
+			listed = append(listed, strings.Fields(line)[0])
+		}
+	}
+	if height > rows {
+		t.Errorf("the help has %d lines:\n%s", height, out)
+	}
+
+	want := []string{"completion"}
+	for _, cmd := range newRootCommand(&process{}).Commands() {
+		if !cmd.Hidden {
+			want = append(want, cmd.Name())
+		}
+	}
+	if slices.Sort(listed); !slices.Equal(listed, slices.Sorted(slices.Values(want))) {
+		t.Errorf("the help lists %v, want %v", listed, want)
+	}
+}

@@ -7,7 +7,9 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/judge"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
 
 func printed(t *testing.T, r *checker.Report) string {
@@ -78,4 +80,26 @@ func TestPrintPathAfterDowntime(t *testing.T) {
 	if text := printed(t, r); strings.Count(text, "is back") != 1 {
 		t.Error(text)
 	}
+}
+
+// TestPrintBrief keeps each situation as status prints it. All of them must fit the height, and have the whole headline.
+func TestPrintBrief(t *testing.T) {
+	var gallery strings.Builder
+	for _, name := range []string{"healthy", "forecast", "link-down", "fence"} {
+		r := readReport(t, name)
+
+		var out strings.Builder
+		if err := PrintBrief(&out, r, 100); err != nil {
+			t.Fatal(err)
+		}
+		if lines := strings.Count(out.String(), "\n"); lines > briefLines+1 {
+			t.Errorf("%s has %d lines:\n%s", name, lines, &out)
+		}
+		if flat := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(flat, view.NewHeadline(r).Title()) {
+			t.Errorf("%s lacks its headline:\n%s", name, &out)
+		}
+		gallery.WriteString("# " + name + "\n" + out.String() + "\n")
+	}
+
+	golden.Check(t, "testdata/status.txt", gallery.String())
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -125,23 +124,6 @@ func paint(lines []line, columns int, ascii bool) string {
 	}
 	b.WriteString(eraseBelow)
 	return b.String()
-}
-
-// Print writes the whole first page once, as text.
-func Print(w io.Writer, r *checker.Report, columns int) error {
-	x := screen{columns: columns, printed: true}
-	v := view.New(r)
-	x.head(r, &v, 0)
-	x.overview(r, &v, all)
-	for _, l := range x.body {
-		if !l.verbatim {
-			l.text = format.Clip(l.text, columns)
-		}
-		if _, err := fmt.Fprintln(w, strings.TrimRight(l.text, " ")); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Lines writes one line for each change until ctx ends, and then the last Report.

@@ -60,6 +60,7 @@ var (
 	helpSection = regexp.MustCompile(`^\S.*:$`)
 	helpFlag    = regexp.MustCompile(`^ {2,6}(?:(-\w), )?(--[\w-]+)( \S+)?(  |$)`)
 	helpCommand = regexp.MustCompile(`^  ([a-z][\w-]*) +\S`)
+	helpGroup   = regexp.MustCompile(`^  [A-Z][\w ]*: +(\S.*)$`)
 )
 
 // addCommand adds a command with its flags and subcommands. A flag that takes a value ends with "=".
@@ -73,6 +74,13 @@ func (s *surface) addCommand(path []string) {
 	_, help, _ := strings.Cut(s.must(s.program, slices.Concat(path, []string{"--help"})...), "Usage:")
 	section := "Usage:"
 
+	if len(path) == 0 && !strings.Contains(help, "Flags:") { // This help has no room for them.
+		for _, flag := range []string{"-h", "--help", "-v", "--version"} {
+			s.must(s.program, flag)
+			s.add("flags", name+" "+flag)
+		}
+	}
+
 	for line := range strings.SplitSeq(help, "\n") {
 		flag := helpFlag.FindStringSubmatch(line)
 		command := helpCommand.FindStringSubmatch(line)
@@ -85,6 +93,12 @@ func (s *surface) addCommand(path []string) {
 				s.addFlag(name, flag[1], flag[2], flag[3] != "")
 			}
 		case section == "Usage:", section == "Examples:", section == "Aliases:":
+		case section == "More commands:":
+			if group := helpGroup.FindStringSubmatch(line); group != nil {
+				for name := range strings.SplitSeq(group[1], ", ") {
+					s.addCommand([]string{name})
+				}
+			}
 		case command != nil && command[1] != "help":
 			s.addCommand(slices.Concat(path, command[1:2]))
 		}
