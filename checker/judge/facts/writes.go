@@ -60,6 +60,10 @@ func (f *Facts) sharesWrites(node uint32) bool {
 		return false
 	}
 
+	if slices.Contains(f.Rebooting, node) { // After its boot, the record still ends with the time before the fence.
+		return false
+	}
+
 	return f.Node(node) != nil && !f.Departed(node) && !f.corosyncStoppedOn(node)
 }
 
