@@ -22,6 +22,9 @@ func (g NodeGroup) Target() incident.Target { return incident.Target(g) }
 // Single reports whether the group is one node or one site.
 func (g NodeGroup) Single() bool { return len(g.Nodes) == 1 || g.Kind == incident.TargetSite }
 
+// Subject returns the group for a Statement.
+func (g NodeGroup) Subject() Subject { return Subject{g.String(), !g.Single()} }
+
 // Verb returns the form of a verb that fits the group.
 func (g NodeGroup) Verb(singular, plural string) string {
 	if g.Single() {

@@ -59,15 +59,11 @@ type Until struct {
 }
 
 // Imminent reports whether the time is too short to be worth a number.
-func (u Until) Imminent() bool { return u.Latest.Duration() < 2*time.Second }
+func (u Until) Imminent() bool { return u.Earliest.Duration() < 2*time.Second }
 
-// String returns "41 s" or "36 to 46 s".
+// String returns one figure, which is the earliest: "41 s".
 func (u Until) String() string {
-	low, high := max(0, u.Earliest.Duration()), max(0, u.Latest.Duration())
-	if high-low < 2*time.Second {
-		return format.Whole(max(0, u.Likely.Duration()))
-	}
-	return fmt.Sprintf("%.0f to %.0f s", low.Round(time.Second).Seconds(), high.Round(time.Second).Seconds())
+	return format.Whole(max(0, u.Earliest.Duration()).Truncate(time.Second))
 }
 
 // ResetCost is the cost of the resets after a cut, as Proxmox VE's HA would handle them.
@@ -99,36 +95,36 @@ func (t ResetCost) Caveats() (text string) {
 	return text
 }
 
-// String describes the resets, such as "b1 and b2 will be fenced in 61 to 70 s: 14 guests go down, HA restarts 9".
+// Fence says which nodes will be fenced, and when.
+func (t ResetCost) Fence() Statement {
+	return Statement{Who: Subject{ListAllNodes(t.Resets), len(t.Resets) > 1}, Verb: IsFenced, Coming: true, In: t.In}
+}
+
+// Foreseen says who will be fenced by a cut that has yet to change the membership. It has no figure, because the one that
+// the reader must act on is the deadline of the repair, which comes later and is shorter.
+func (t ResetCost) Foreseen() format.Text {
+	fence := t.Fence()
+	fence.In = nil
+
+	return format.Textf("%s in about a minute", fence)
+}
+
+// String describes the resets, such as "b1 and b2 will be fenced in 61 s: 14 guests go down, HA restarts 9".
 func (t ResetCost) String() string {
-	text := ListAllNodes(t.Resets) + " will be fenced"
-	switch {
-	case t.In == nil:
-	case t.In.Latest <= 0:
-		text = ListAllNodes(t.Resets) + format.Plural(len(t.Resets), " has", " have") + " probably been fenced by now"
-	default:
-		text += " in " + t.In.String()
+	if t.Guests == 0 {
+		return t.Fence().String()
 	}
-	return text + t.guestsText()
+
+	return t.Fence().String() + ": " + t.GuestsText()
 }
 
-// After is String for a text that has the deadline for a repair. It counts from there, so that one time runs out.
-func (t ResetCost) After(deadline Seconds) string {
-	const step = 5 * time.Second
-
-	if t.In == nil || deadline.Duration() < time.Second {
-		return t.String()
+// GuestsText says what becomes of the guests. It is empty if none is known.
+func (t ResetCost) GuestsText() string {
+	if t.Guests == 0 {
+		return ""
 	}
-	later := max((t.In.Earliest - deadline).Duration().Round(step), step)
 
-	return fmt.Sprintf("%s will be fenced about %s after the deadline%s", ListAllNodes(t.Resets), format.Whole(later), t.guestsText())
-}
-
-// guestsText says what becomes of the guests, for the end of a clause.
-func (t ResetCost) guestsText() (text string) {
-	if t.Guests > 0 {
-		text += fmt.Sprintf(": %d %s down", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"))
-	}
+	text := fmt.Sprintf("%d %s down", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"))
 	if t.Restarts > 0 {
 		text += fmt.Sprintf(", HA restarts %d", t.Restarts)
 	}
@@ -136,6 +132,7 @@ func (t ResetCost) guestsText() (text string) {
 	if t.Stuck > 0 {
 		text += fmt.Sprintf(", %d cannot start anywhere", t.Stuck)
 	}
+
 	return text
 }
 

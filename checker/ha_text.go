@@ -100,26 +100,16 @@ func CauseWords(c proxmox.FenceCause) fenceWords {
 // Countdown describes the running countdown of a node, such as "pve2 will be fenced in 45 s, because its pmxcfs hangs".
 // It leaves out the time while Instruction has an earlier one, which is the one to act on.
 func (n HANode) Countdown() string {
-	when := "will be fenced within about a minute"
-	switch {
-	case n.Repairable():
-		when = "will soon be fenced"
-	case n.Reset == nil:
-	case n.Reset.Latest <= 0:
-		when = "has probably been fenced by now"
-	case n.Reset.Imminent():
-		when = "will be fenced any moment"
-	default:
-		when = "will be fenced in " + n.Reset.String()
-	}
-
+	unless := ""
 	if n.Silent {
-		when += " unless it is off"
+		unless = " unless it is off"
 	}
 
-	cause := cmp.Or(n.Cause, proxmox.FenceNoQuorum)
-	return fmt.Sprintf("%s %s, because %s", n.Name, when, CauseWords(cause).present)
+	return fmt.Sprintf("%s%s, because %s", n.Fence(), unless, CauseWords(cmp.Or(n.Cause, proxmox.FenceNoQuorum)).present)
 }
+
+// Fence says when a node whose countdown runs will be fenced.
+func (n HANode) Fence() Statement { return Fence(Subject{Name: n.Name}, n.Reset, n.Repairable()) }
 
 // Instruction says what prevents the reset of a node whose countdown runs, and how much time is left for it.
 func (n HANode) Instruction() string {
@@ -164,7 +154,7 @@ func GuestsGoDown(n int) format.Text {
 	if n == 0 {
 		return format.Text{}
 	}
-	return format.Textf("%d %s down with it", n, format.Plural(n, "guest goes", "guests go"))
+	return format.Textf("%d %s down with the fence", n, format.Plural(n, "guest goes", "guests go"))
 }
 
 // OnlyRingBlocks reports whether a ring that does not settle causes all countdowns of an incident. One write that gets

@@ -29,10 +29,10 @@ func (in InstructionWords) deadLinks() string {
 }
 
 // withDeadLinks adds them to an action on another link.
-func (in InstructionWords) withDeadLinks(w wording) wording {
+func (in InstructionWords) withDeadLinks(w Wording) Wording {
 	if len(in.Down) == 0 || in.Action == incident.ActionRepairOtherLinks {
 		return w
 	}
 
-	return w.note("Also repair %s", in.deadLinks())
+	return w.mind("Also repair %s", in.deadLinks())
 }

@@ -12,35 +12,41 @@ import (
 
 // onLastLink words the repair of a last link that is too bad. It leaves out the emergency step, which needs
 // somebody who is logged in.
-func (in InstructionWords) onLastLink() (w wording) {
+func (in InstructionWords) onLastLink() (w Wording) {
 	if in.Action != incident.ActionRelieveRing {
-		return wording{}
+		return Wording{}
 	}
 	if in.Queue.Full() {
-		w = in.limitTraffic().closed()
+		w = in.limitTraffic()
 	}
 
 	bad := PathsText(in.Target).String()
 	switch {
 	case len(in.Down) > 0:
-		return w.then("at once, repair %s", in.deadLinks()).then("only then work on %s", bad)
+		return in.withPort(w.then("at once, repair %s", in.deadLinks())).then("only then work on %s", bad)
 	case in.Target.Link != incident.AllLinks:
 		return w.then("at once, repair the other link").then("only then work on %s", bad)
 	}
 
-	return w.then("at once, repair %s", bad)
+	return in.withPort(w.then("at once, repair %s", bad))
 }
 
 // withDisarm adds the step that protects the nodes while another link carries the ring.
-func (in InstructionWords) withDisarm(w wording) wording {
+func (in InstructionWords) withDisarm(w Wording) Wording {
 	if !in.Disarm {
 		return w
 	}
 
-	disarm, arm := Disarming(in.HAVersion)
+	const lead = "if that takes long, disarm HA while the other link works. It then restarts no guest. "
+	if proxmox.HasDisarm(in.HAVersion) == Yes {
+		w = w.then(lead + "On one node").run(proxmox.DisarmHA(placement.Freeze))
+	} else {
+		w = w.then(lead + "On every node").run(proxmox.StopLRM).then("when that has ended on all, on every node").run(proxmox.StopCRM)
+	}
 
-	return w.closed().then("if that takes long, disarm HA while the other link works: %s. "+
-		"The guests keep running, but HA recovers none. After the repair, %s", disarm, arm)
+	_, arm := Disarming(in.HAVersion)
+
+	return w.help("The guests keep running. After the repair, %s", arm)
 }
 
 // Disarming words proxmox.DisarmSteps in two clauses.

@@ -6,7 +6,7 @@ import "github.com/quorumwatch/quorumwatch/checker/incident"
 var ThawDisk = incident.Command{"fsfreeze", "-u", "/var/lib"}
 
 // onHA words an action on HA's daemons or guests.
-func (in InstructionWords) onHA() wording {
+func (in InstructionWords) onHA() Wording {
 	nodes := ListNodes(in.Target.Nodes)
 	if len(in.Target.Nodes) > 1 && in.Action == incident.ActionReviveHA {
 		nodes += ", one node after the other"
@@ -14,55 +14,55 @@ func (in InstructionWords) onHA() wording {
 
 	switch in.Action {
 	case incident.ActionStartLRM:
-		return step("when the work there is done, run `%s` on %s", in.Command, nodes)
+		return step("when the work on %s is done, start its pve-ha-lrm", nodes).run(in.Command)
 	case incident.ActionReviveHA:
-		return step("run `%s` on %s", in.commands(), nodes).
-			note("That frees a daemon that waits for /etc/pve, and starts one that has died. The daemon may then need 2 min to get its lock")
+		return step("unblock HA on %s", nodes).run(in.commands()).
+			help("That frees a daemon that waits for /etc/pve, and starts one that has died. The daemon may then need 2 min to get its lock")
 	case incident.ActionReadManagerLog:
-		return step("read `%s` on %s", in.Command, nodes).then("repair what keeps the manager from taking the lock")
+		return step("read the manager's log on %s", nodes).run(in.Command).then("repair what keeps the manager from taking the lock")
 	case incident.ActionOfferNode:
-		return step("bring %s back, or change the HA rules or groups", nodes).note("They must allow a node that is online and not in maintenance")
+		return step("bring %s back, or change the HA rules or groups", nodes).help("They must allow a node that is online and not in maintenance")
 	case incident.ActionClearError:
-		return step("run `%s`", in.Command).then("repair the error that the guest's last task on %s shows", nodes).
+		return step("disable the guest in HA").run(in.Command).then("repair the error that the guest's last task on %s shows", nodes).
 			then("set the guest's HA state to `started`")
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // onHardware words an action on a port, a disk or a storage.
-func (in InstructionWords) onHardware() wording {
+func (in InstructionWords) onHardware() Wording {
 	nodes := ListNodes(in.Target.Nodes)
 
 	switch in.Action {
 	case incident.ActionRepairPort:
 		return step("check the cable, the transceiver and the switch port of the faulty port on %s", nodes).
-			note("Leave the other cables there alone until then")
+			mind("Leave the other cables there alone until then")
 	case incident.ActionRestoreStorage:
 		return step("bring back the storage that %s waits for", nodes).
-			note("`systemctl status pvestatd` there lists the command that hangs, such as `vgs` on a lost disk; start pvestatd if it does not run").
-			note("`%s` lists the mounted storages, whereas `df` may hang", in.Command)
+			help("`systemctl status pvestatd` there lists the command that hangs, such as `vgs` on a lost disk; start pvestatd if it does not run").
+			help("`%s` lists the mounted storages, whereas `df` may hang", in.Command)
 	case incident.ActionFreeSpace:
-		w := step("free space on the system disk of %s", nodes)
+		w := step("free space on the system disk of %s", nodes).help("Try `apt-get clean`, and old backups and images in /var/lib/vz").
+			help("On ZFS, `zfs list -o space` shows the volumes and snapshots that fill the pool")
 		if len(in.Command) > 0 {
-			w = w.then("run `%s` there", in.commands())
+			w = w.then("restart pmxcfs there").run(in.commands())
 		}
 
-		return in.beforeFence(w).note("Try `apt-get clean`, and old backups and images in /var/lib/vz").
-			note("On ZFS, `zfs list -o space` shows the volumes and snapshots that fill the pool")
+		return in.beforeFence(w)
 	case incident.ActionThawDisk:
-		return in.beforeFence(step("run `%s` in an open shell on %s", in.Command, nodes)).
-			note("If that does not help, `dmesg` names the disk that hangs").
-			note("Restart no service there: it would wait for the disk")
+		return in.beforeFence(step("thaw the disk in an open shell on %s", nodes).run(in.Command)).
+			help("If that does not help, `dmesg` names the disk that hangs").
+			mind("Restart no service there: it would wait for the disk")
 	case incident.ActionRestartAfterDisk:
-		return in.beforeFence(step("run `%s` on %s", in.Command, nodes)).note("If it fails again, `dmesg` names the disk that needs repair")
+		return in.beforeFence(step("restart pmxcfs on %s", nodes).run(in.Command)).help("If it fails again, `dmesg` names the disk that needs repair")
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // beforeFence adds the deadline, if a countdown runs.
-func (in InstructionWords) beforeFence(w wording) wording {
+func (in InstructionWords) beforeFence(w Wording) Wording {
 	if len(in.Saves) == 0 {
 		return w
 	}

@@ -8,24 +8,24 @@ import (
 )
 
 // onProtection words an action that ends a lapse.
-func (in InstructionWords) onProtection() wording {
+func (in InstructionWords) onProtection() Wording {
 	nodes := ListAllNodes(in.Target.Nodes)
 
 	switch in.Action {
 	case incident.ActionArmHA:
-		return step("when the work is done, run `%s` on any node", in.Command)
+		return step("when the work is done, arm HA on any node").run(in.Command)
 	case incident.ActionStartAgent:
-		return step("run `%s` on %s", in.Command, ListNodes(in.Target.Nodes)).
-			note("If that does not help, `journalctl -u quorumwatch -n 50` there shows why")
+		return step("start the agent on %s", ListNodes(in.Target.Nodes)).run(in.Command).
+			help("If that does not help, `journalctl -u quorumwatch -n 50` there shows why")
 	case incident.ActionEndMaintenance:
-		return step("when the work is done, run `%s` on any node", in.forEachNode())
+		return step("when the work is done, end the maintenance from any node").run(in.forEachNode())
 	case incident.ActionRepairReplication:
-		return step("repair the error that `%s` shows on %s", in.Command, nodes)
+		return step("repair the error that this shows on %s", nodes).run(in.Command)
 	case incident.ActionEndRelief:
-		return step("undo the emergency step: `quorumwatch status` on %s shows the command", nodes)
+		return step("undo the emergency step. On %s, this shows the command", nodes).run("quorumwatch status")
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // forEachNode returns a line that runs the command with the name of each node of the target.

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -21,33 +22,51 @@ type InstructionWords incident.Instruction
 func (in InstructionWords) String() string { return in.wording().String() }
 
 // wording returns the words for any action. It has no steps if the action is not known here.
-func (in InstructionWords) wording() wording {
-	if w := in.onPaths(); w.steps != nil {
-		return in.withDisarm(in.withMitigation(in.withDeadLinks(in.orFenced(w)))).note("%s", in.running()).note("%s", in.orPower()).note("%s", in.caution())
+func (in InstructionWords) wording() Wording {
+	if w := in.onPaths(); w.Steps != nil {
+		return in.withDisarm(in.withMitigation(in.withDeadLinks(in.orFenced(in.withPort(w))))).mind("%s", in.running()).mind("%s", in.orPower()).mind("%s", in.caution())
 	}
-	for _, words := range []func() wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onLastLink, in.onHardware, in.onProtection} {
-		if w := words(); w.steps != nil {
-			return w.note("%s", in.caution())
+	for _, words := range []func() Wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onLastLink, in.onHardware, in.onProtection} {
+		if w := words(); w.Steps != nil {
+			return w.mind("%s", in.caution())
 		}
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // withMitigation adds the setting after the repair, which is the harmless step.
-func (in InstructionWords) withMitigation(w wording) wording {
+func (in InstructionWords) withMitigation(w Wording) Wording {
 	if in.Measuring {
-		return w.note("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
+		return w.mind("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
 	}
-	if in.Cure == nil && len(in.Absent) == 0 {
+	if len(in.Absent) > 0 { // A node that is off would return with the old file, and its Corosync would refuse to run.
+		return w.then("a setting can tolerate this, but corosync.conf must not change while a node is missing: first bring %s back", ListNodes(in.Absent))
+	}
+	if in.Cure == nil {
 		return w
 	}
 
-	return w.closed().then("%s", in.mitigationStep())
+	text := "if you cannot repair it today, let Corosync tolerate it"
+	if in.Cure.ForHA {
+		text = "while the other link works, let HA tolerate it"
+	}
+
+	return w.then("%s. This prints the commands", text).run("quorumwatch advise").
+		help("They %s", format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore))
+}
+
+// withPort says where the link of the last action begins on the reporting node.
+func (in InstructionWords) withPort(w Wording) Wording {
+	if p := in.Port; p.Name != "" {
+		w.last().Text += fmt.Sprintf(" (on %s: port %s)", p.Node.Name, p.Name)
+	}
+
+	return w
 }
 
 // onPaths words an action on paths.
-func (in InstructionWords) onPaths() wording {
+func (in InstructionWords) onPaths() Wording {
 	paths := PathsText(in.Target)
 	switch in.Action {
 	case incident.ActionRepair:
@@ -57,30 +76,30 @@ func (in InstructionWords) onPaths() wording {
 	case incident.ActionStartOrRepair:
 		return in.startOrRepair()
 	case incident.ActionRepairLostLinks:
-		return step("repair the links that Corosync has lost").note("`corosync-cfgtool -n` shows them")
+		return step("repair the links that Corosync has lost").help("`corosync-cfgtool -n` shows them")
 	case incident.ActionRepairOtherLinks:
-		return step("repair %s", in.deadLinks()).note("Do not work on link %d until then: it is the last one", paths.Link)
+		return step("repair %s", in.deadLinks()).mind("Do not work on link %d until then: it is the last one", paths.Link)
 	case incident.ActionRemoveFilter:
 		return step("look for a firewall or a filter that drops Corosync's packets on %s", paths).
-			note("`corosync-cfgtool -n` shows Corosync's links")
+			help("`corosync-cfgtool -n` shows Corosync's links")
 	case incident.ActionStopLoss:
 		return step("find the port that drops packets on %s", paths).
-			note("Check `ip -s link` at both ends, then the switches or the provider")
+			help("Check `ip -s link` at both ends, then the switches or the provider")
 	case incident.ActionLimitTraffic:
 		return in.limitTraffic()
 	case incident.ActionAlignMTU:
-		return step("set the same MTU on all hops of %s", paths).note("`quorumwatch mtu` shows which sizes pass")
+		return step("set the same MTU on all hops of %s", paths).help("`quorumwatch mtu` shows which sizes pass")
 	case incident.ActionRemoveBondMember:
 		return step("take the faulty member out of the bond on %s", paths).
-			note("`cat /proc/net/bonding/*` lists the members. If there is no bond, ask the provider about equal-cost paths")
+			help("`cat /proc/net/bonding/*` lists the members. If there is no bond, ask the provider about equal-cost paths")
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // startOrRepair words the action on nodes that are down or cut off. A deadline holds only for the repair: a node that is
 // off takes minutes to start.
-func (in InstructionWords) startOrRepair() wording {
+func (in InstructionWords) startOrRepair() Wording {
 	paths := PathsText(in.Target)
 	if in.Fenced {
 		return step("repair %s", paths).then("if that does not bring %s back, start what is off", ListNodes(paths.Nodes))
@@ -110,11 +129,11 @@ func (in InstructionWords) orPower() string {
 		return "After the repair, check the power of " + ListNodes(in.MayBeOff)
 	}
 
-	return "If " + ListNodes(in.Target.Nodes) + " is connected, check the power and the line of " + ListNodes(in.MayBeOff)
+	return "If " + ListNodes(in.Target.Nodes) + " is connected, check the power and the network of " + ListNodes(in.MayBeOff)
 }
 
 // orFenced adds the deadline, and the nodes that it is about.
-func (in InstructionWords) orFenced(w wording) wording {
+func (in InstructionWords) orFenced(w Wording) Wording {
 	if len(in.Saves) == 0 {
 		return w
 	}
@@ -130,11 +149,11 @@ func (in InstructionWords) orFenced(w wording) wording {
 	}
 
 	if in.Action == incident.ActionRepair || in.Action == incident.ActionStartOrRepair { // These end with the repair.
-		w.steps[len(w.steps)-1] += " " + deadline
+		w.last().Text += " " + deadline
 		return w
 	}
 
-	w.notes = append([]string{"Do this " + deadline}, w.notes...)
+	w.Cautions = append([]string{"Do this " + deadline}, w.Cautions...)
 
 	return w
 }
@@ -153,47 +172,47 @@ func (in InstructionWords) commands() string {
 }
 
 // onNodes words an action on nodes, or one that repairs nothing.
-func (in InstructionWords) onNodes() wording {
+func (in InstructionWords) onNodes() Wording {
 	const calm = "nothing needs repair now"
 
 	nodes := ListNodes(in.Target.Nodes)
 	switch in.Action {
 	case incident.ActionNone:
-		return step(calm).note("`quorumwatch incidents` shows when the fault began")
+		return step(calm).help("`quorumwatch incidents` shows when the fault began")
 	case incident.ActionFindCause:
-		return step(calm).note("To find the cause, see when the fault began: `quorumwatch incidents`")
+		return step(calm).help("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
 		return step("wait and change nothing: Corosync needs a moment to use the repaired network")
 	case incident.ActionWatch:
-		return step("change nothing yet: the agents have not found the place of the fault").note("`quorumwatch top` shows all paths")
+		return step("change nothing yet: the agents have not found the place of the fault").help("`quorumwatch top` shows all paths")
 	case incident.ActionAwaitHA:
-		return step("wait and change nothing: HA starts the guests when the old locks have expired").note("`ha-manager status` shows its progress")
+		return step("wait and change nothing: HA starts the guests when the old locks have expired").help("`ha-manager status` shows its progress")
 	case incident.ActionReadLog:
-		return step("read `%s` on all nodes", in.Command)
+		return step("read the log on all nodes").run(in.Command)
 	case incident.ActionReduceLoad:
-		return step("reduce the load on %s", nodes).note("`cat /proc/pressure/*` there shows whether CPU, memory or I/O is short")
+		return step("reduce the load on %s", nodes).help("`cat /proc/pressure/*` there shows whether CPU, memory or I/O is short")
 	case incident.ActionRaiseAddress:
-		return step("bring the ring address of %s up again", nodes).note("`ip -br addr` there shows its state")
+		return step("bring the ring address of %s up again", nodes).help("`ip -br addr` there shows its state")
 	case incident.ActionReviveCorosync:
 		const log = "`journalctl -u corosync -b` there shows why it "
 		if len(in.Then) > 0 {
-			return step("restart Corosync on %s: `%s`", nodes, in.commands()).note(log + "stopped or hangs")
+			return step("restart Corosync on %s", nodes).run(in.commands()).help(log + "stopped or hangs")
 		}
-		return step("start Corosync on %s: `%s`", nodes, in.commands()).note(log + "stopped")
+		return step("start Corosync on %s", nodes).run(in.commands()).help(log + "stopped")
 	case incident.ActionCheckGuests:
-		return step("check that %s and its guests are running again: `%s`", nodes, in.Command).
-			note("`quorumwatch explain` there shows what happened")
+		return step("check that %s and its guests are running again", nodes).run(in.Command).
+			help("`quorumwatch explain` there shows what happened")
 	case incident.ActionKeepOff:
-		return in.keepOff().note("Do not start any node until the network is repaired")
+		return in.keepOff().mind("Do not start any node until the network is repaired")
 	case incident.ActionBringBack:
 		return in.bringBack()
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // keepOff words the action after a forced quorum.
-func (in InstructionWords) keepOff() wording {
+func (in InstructionWords) keepOff() Wording {
 	others := NodeGroup(in.Target)
 	if len(in.Target.Across) == 0 {
 		return step("switch %s off now, before the network returns", others)
@@ -203,32 +222,50 @@ func (in InstructionWords) keepOff() wording {
 }
 
 // bringBack words the action on nodes whose votes are missing.
-func (in InstructionWords) bringBack() wording {
+func (in InstructionWords) bringBack() Wording {
 	nodes := ListAllNodes(in.Target.Nodes)
 
 	switch {
 	case len(in.Running) > 0:
-		return in.orFenced(step("repair the network of %s", nodes).then("start Corosync there, unless it runs")).note("%s", in.running())
+		return in.orFenced(step("repair the network of %s", nodes).then("start Corosync there, unless it runs")).mind("%s", in.running())
 	case in.Reconnect:
 		return in.orFenced(step("bring %s back: start the node and its Corosync", nodes).then("if it still does not answer, repair its network"))
 	case len(in.Saves) == 0 && in.Avoid != incident.AvoidForcedQuorum:
-		return step("bring %s back", nodes).note("If a node is meant to be off, list it under `usually_off`")
+		return step("bring %s back", nodes).help("If a node is meant to be off, list it under `usually_off`")
 	}
 
 	return in.orFenced(step("bring %s back: start the node, or its Corosync", nodes))
 }
 
+// serviceActions says what the command of an action does to the services of a node.
+var serviceActions = map[incident.Action]string{
+	incident.ActionStartCorosync:   "start Corosync",
+	incident.ActionRestartCorosync: "restart Corosync",
+	incident.ActionStartPmxcfs:     "start pmxcfs",
+	incident.ActionRestartPmxcfs:   "restart pmxcfs",
+	incident.ActionContinueLRM:     "unblock pve-ha-lrm",
+	incident.ActionContinueCRM:     "unblock pve-ha-crm",
+	incident.ActionRepairServices:  "find the service that has failed",
+}
+
 // onCountdown words an action on a node whose watchdog counts down.
-func (in InstructionWords) onCountdown() wording {
+func (in InstructionWords) onCountdown() Wording {
 	node := Names(in.Target.Nodes)
-	run := step("run `%s` on %s", in.commands(), node)
-	if in.Reconnect {
-		run = run.then("repair the paths from %s to the other nodes", node)
+	if what := serviceActions[in.Action]; what != "" {
+		w := step("%s on %s", what, node).run(in.commands())
+		if in.Reconnect {
+			w = w.then("repair the network from %s to the other nodes", node)
+		}
+		if in.Action == incident.ActionRepairServices {
+			w = w.then("repair that service")
+		}
+
+		return in.inTime(w)
 	}
 
 	switch in.Action {
 	case incident.ActionAcceptReset:
-		return step("the fence can no longer be prevented").note("Afterwards, `quorumwatch explain` on %s shows what happened", node)
+		return step("the fence can no longer be prevented").help("Afterwards, `quorumwatch explain` on %s shows what happened", node)
 	case incident.ActionExpectReset:
 		return step("it is most likely too late to prevent the fence")
 	case incident.ActionWait:
@@ -236,19 +273,14 @@ func (in InstructionWords) onCountdown() wording {
 	case incident.ActionRestoreQuorum:
 		return in.inTime(step("reconnect %s to the other nodes", node).then("start any nodes that are off"))
 	case incident.ActionRestoreRing:
-		return in.inTime(step("repair the paths between %s and the other nodes", node))
-	case incident.ActionStartCorosync, incident.ActionRestartCorosync, incident.ActionStartPmxcfs, incident.ActionRestartPmxcfs,
-		incident.ActionContinueLRM, incident.ActionContinueCRM:
-		return in.inTime(run)
-	case incident.ActionRepairServices:
-		return in.inTime(run.then("repair the service that has failed"))
+		return in.inTime(step("repair the network between %s and the other nodes", node))
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // inTime adds the deadline to what prevents a fence.
-func (in InstructionWords) inTime(w wording) wording {
+func (in InstructionWords) inTime(w Wording) Wording {
 	if len(in.Saves) == 0 && in.Action == incident.ActionRestoreQuorum {
 		return w
 	}
@@ -262,26 +294,27 @@ func (in InstructionWords) inTime(w wording) wording {
 		when = "within " + in.timeLeft() + ", to prevent the fence"
 	}
 
-	if len(w.steps) > 1 {
-		return w.note("Do this %s", when)
+	if len(w.Steps) > 1 {
+		return w.mind("Do this %s", when)
 	}
+	w.last().Text += " " + when
 
-	return step("%s %s", w.steps[0], when)
+	return w
 }
 
 // onDevice words an action on the quorum device.
-func (in InstructionWords) onDevice() wording {
+func (in InstructionWords) onDevice() Wording {
 	host, nodes := in.Target.Address, NodesText(in.Target)
 
 	switch in.Action {
 	case incident.ActionRepairDevice:
-		return step("repair the QDevice").note("`corosync-qdevice-tool -s` shows its state")
+		return step("repair the QDevice").help("`corosync-qdevice-tool -s` shows its state")
 	case incident.ActionStartDeviceHost:
 		return step("start the host %s, or repair its network", host)
 	case incident.ActionRestartQnetd:
-		return step("run `%s` on %s", in.Command, host)
+		return step("restart corosync-qnetd on %s", host).run(in.Command)
 	case incident.ActionReadQnetdLog:
-		return step("read the reason in `%s` on %s", in.Command, host).
+		return step("read the reason on %s", host).run(in.Command).
 			then("if it is a certificate, set the QDevice up again with `pvecm qdevice`")
 	case incident.ActionRepairDevicePath:
 		return step("repair the route or the firewall from %s to the port of corosync-qnetd on %s", nodes, host)
@@ -290,12 +323,12 @@ func (in InstructionWords) onDevice() wording {
 	case incident.ActionStopDeviceLoss:
 		return step("find the hop that drops packets between %s and %s, for example with mtr", nodes, host)
 	case incident.ActionStartQdevice:
-		return step("run `%s` on %s", in.Command, nodes).note("If it stops again, `journalctl -u corosync-qdevice -b` shows why")
+		return step("start corosync-qdevice on %s", nodes).run(in.Command).help("If it stops again, `journalctl -u corosync-qdevice -b` shows why")
 	case incident.ActionRepairHeuristics:
 		return step("run the commands of quorum.device.heuristics on %s", nodes).then("repair what they test")
 	}
 
-	return wording{}
+	return Wording{}
 }
 
 // caution words what must not be done, or returns "".
@@ -338,22 +371,6 @@ func anyOf(nodes []NodeRef) string {
 // for its answer until the node resets.
 var KillCorosync = Systemctl("kill", "-s", "KILL", "corosync")
 
-// mitigationStep words a mitigation. A node that is off would return with the old file, and its Corosync would refuse to run.
-func (in InstructionWords) mitigationStep() string {
-	if len(in.Absent) > 0 {
-		return "a setting can tolerate this, but corosync.conf must not change while a node is missing: first bring " +
-			ListNodes(in.Absent) + " back"
-	}
-
-	setting := format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore)
-
-	if in.Cure.ForHA {
-		return "while the other link works, " + setting + ", with which HA stands this: `quorumwatch advise` prints the commands"
-	}
-
-	return "if you cannot repair it today, " + setting + ": `quorumwatch advise` shows how to change corosync.conf"
-}
-
 // QueuePlace names the port that has a queue, or else its paths.
 func QueuePlace(q incident.Queue, paths incident.Target) string {
 	switch {
@@ -366,15 +383,15 @@ func QueuePlace(q incident.Queue, paths incident.Target) string {
 }
 
 // limitTraffic words the action on paths that delay packets. Without a sign of a load, the line itself may be at fault.
-func (in InstructionWords) limitTraffic() wording {
-	const loads = "such as a backup, a replication or a migration"
+func (in InstructionWords) limitTraffic() Wording {
+	const loads = "such as a backup or a migration"
 
 	q := in.Queue
 	place := QueuePlace(q, in.Target)
 
 	switch {
 	case !q.Loaded():
-		return step("look for a load on %s, %s, and stop or limit it", place, loads).note("If there is none, check the switches or ask the provider")
+		return step("stop or limit any load on %s, %s", place, loads).help("If there is none, check the switches or ask the provider")
 	case q.Task == "":
 		return step("stop or limit what fills %s, %s", place, loads)
 	case !q.Full():

@@ -9,67 +9,116 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A wording is an instruction in words. Steps and notes have no full stop at their end.
-type wording struct {
-	// steps are the actions, in their order. They begin in lower case.
-	steps []string
+// Wording is an instruction in words. Its texts have no full stop at their end.
+type Wording struct {
+	// Steps are the actions, in their order.
+	Steps []Step
 
-	// notes help with the steps, or warn. They begin with a capital letter.
-	notes []string
+	// Cautions hold for all steps. They begin with a capital letter.
+	Cautions []string
+}
+
+// Step is one action.
+type Step struct {
+	// Text begins in lower case, and introduces the command if there is one.
+	Text    string
+	Command string
+
+	// Help has sentences that a short view leaves out. Their commands are between backquotes.
+	Help []string
+}
+
+// WordingOf words an instruction. Advice is the only step if the action is not known here, as that of a finding.
+func WordingOf(in incident.Instruction, advice string) Wording {
+	if advice == "" {
+		return Wording{}
+	}
+	if w := InstructionWords(in).wording(); w.Steps != nil {
+		return w
+	}
+
+	return step("%s", advice)
 }
 
 // step returns a wording with one action.
-func step(format string, args ...any) wording { return wording{}.then(format, args...) }
+func step(format string, args ...any) Wording { return Wording{}.then(format, args...) }
 
 // then adds an action.
-func (w wording) then(format string, args ...any) wording {
-	w.steps = append(slices.Clip(w.steps), fmt.Sprintf(format, args...))
+func (w Wording) then(format string, args ...any) Wording {
+	w.Steps = append(slices.Clip(w.Steps), Step{Text: fmt.Sprintf(format, args...)})
 
 	return w
 }
 
-// note adds a note, unless it is empty.
-func (w wording) note(format string, args ...any) wording {
+// last returns the last action of a wording that is being made.
+func (w Wording) last() *Step { return &w.Steps[len(w.Steps)-1] }
+
+// run gives the last action its command.
+func (w Wording) run(command any) Wording {
+	w.last().Command = fmt.Sprint(command)
+
+	return w
+}
+
+// help adds to the last action, unless the text is empty.
+func (w Wording) help(format string, args ...any) Wording {
 	if text := fmt.Sprintf(format, args...); text != "" {
-		w.notes = append(slices.Clip(w.notes), text)
+		w.last().Help = append(w.last().Help, text)
 	}
 
 	return w
 }
 
-// closed makes the notes a part of the last action, so that they are not taken for notes on a later one.
-func (w wording) closed() wording {
-	last := len(w.steps) - 1
+// mind adds a caution, unless it is empty.
+func (w Wording) mind(format string, args ...any) Wording {
+	if text := fmt.Sprintf(format, args...); text != "" {
+		w.Cautions = append(slices.Clip(w.Cautions), text)
+	}
 
-	return wording{steps: append(slices.Clone(w.steps[:last]), strings.Join(slices.Concat(w.steps[last:], w.notes), ". "))}
+	return w
 }
 
-// numbered returns the steps. Several get numbers.
-func (w wording) numbered() []string {
-	if len(w.steps) < 2 {
-		return w.steps
+// Sentences returns the steps as a view shows them. Several get numbers, and one with a command ends in a colon.
+func (w Wording) Sentences() []Step {
+	steps := slices.Clone(w.Steps)
+	for k := range steps {
+		s := &steps[k]
+		if s.Text = strings.TrimSuffix(format.Capital(s.Text), "."); len(steps) > 1 {
+			s.Text = fmt.Sprintf("%d. %s", k+1, s.Text)
+		}
+
+		if s.Command == "" {
+			s.Text += "."
+		} else {
+			s.Text += ":"
+		}
 	}
 
-	lines := make([]string, len(w.steps))
-	for k, text := range w.steps {
-		lines[k] = fmt.Sprintf("%d. %s", k+1, format.Capital(text))
-	}
-
-	return lines
+	return steps
 }
 
-// String returns the steps and the notes in one line.
-func (w wording) String() string { return strings.Join(slices.Concat(w.numbered(), w.notes), ". ") }
-
-// InstructionLines divides the advice of an incident or a Standing into its steps and its notes. Advice in the words of
-// another release stays one step.
-func InstructionLines(in incident.Instruction, advice string) (steps, notes []string) {
-	if w := InstructionWords(in).wording(); w.String() == advice {
-		return w.numbered(), w.notes
-	}
-	if advice == "" {
-		return nil, nil
+// HelpText returns Help as one text, or "".
+func (s Step) HelpText() string {
+	if len(s.Help) == 0 {
+		return ""
 	}
 
-	return []string{advice}, nil
+	return strings.Join(s.Help, ". ") + "."
+}
+
+// String returns all in one line, with the commands between backquotes.
+func (w Wording) String() string {
+	var parts []string
+	for k, s := range w.Steps {
+		text := s.Text
+		if len(w.Steps) > 1 {
+			text = fmt.Sprintf("%d. %s", k+1, format.Capital(text))
+		}
+		if s.Command != "" {
+			text += ": `" + s.Command + "`"
+		}
+		parts = append(append(parts, text), s.Help...)
+	}
+
+	return strings.Join(append(parts, w.Cautions...), ". ")
 }

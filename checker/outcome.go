@@ -65,32 +65,26 @@ type basisWords struct{}
 
 func (basisWords) Words() []string { return []string{"predicted", "observed", "unknown"} }
 
-// Verb says what happens to the quorum of a partition, in words that show how well that is known: "have quorum" is
-// observed, "lose quorum" is certain if the fault lasts, "will probably keep quorum" is likely, and "may lose
-// quorum" is unknown.
-func (o *Outcome) Verb(p Partition) string {
-	n := len(p.Nodes)
-	past := o.Happened || p.Apart
+// Quorum says what happens to the quorum of a partition.
+func (o *Outcome) Quorum(p Partition) Statement {
+	s := Statement{Who: SubjectOf(p.Nodes), Verb: LosesQuorum, Coming: !o.Happened && !p.Apart && p.Basis != BasisObserved}
+	if p.Quorate {
+		s.Verb = KeepsQuorum
+	}
 
-	pick := func(with, without string) string {
-		if p.Quorate {
-			return with
-		}
-		return without
-	}
 	switch {
-	case p.Basis == BasisObserved:
-		return format.Plural(n, "has ", "have ") + pick("quorum", "no quorum")
-	case p.Basis == BasisUnknown && past:
-		return "may have lost quorum"
 	case p.Basis == BasisUnknown:
-		return "may lose quorum"
-	case past:
-		return format.Plural(n, "probably has ", "probably have ") + pick("quorum", "no quorum")
-	case p.Certain:
-		return pick("keep", "lose") + format.Plural(n, "s quorum", " quorum")
+		s.Hedge = Possibly
+	case p.Basis == BasisPredicted:
+		s.Hedge = ProbablyIf(!s.Coming || !p.Certain)
 	}
-	return "will probably " + pick("keep quorum", "lose quorum")
+
+	return s
+}
+
+// Decided reports whether Corosync has decided about the side of the reporting node.
+func (o *Outcome) Decided() bool {
+	return o.Happened && len(o.Partitions) > 0 && o.Partitions[0].Basis == BasisObserved
 }
 
 // SetEffect sets Effect and Text.
@@ -130,20 +124,17 @@ func (o SidesText) String() string {
 
 // clause describes one partition.
 func (o SidesText) clause(p Partition) string {
-	each := make([]string, len(p.Nodes))
-	for k, n := range p.Nodes {
-		each[k] = n.Name
-	}
-	names := format.List(each)
+	s := o.Quorum(p)
+	s.Who.Name = ListAllNodes(p.Nodes)
 
 	switch {
 	case p.WithDevice > 0:
 		return fmt.Sprintf("the QDevice decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",
-			names, p.WithDevice, o.Expected, p.Votes, o.Expected)
+			s.Who.Name, p.WithDevice, o.Expected, p.Votes, o.Expected)
 	case p.Quorate && p.Votes > o.Expected: // Somebody has lowered the expected votes of this side.
-		return fmt.Sprintf("%s %s with %d votes", names, o.Verb(p), p.Votes)
+		return fmt.Sprintf("%s with %d votes", s, p.Votes)
 	case p.Quorate:
-		return fmt.Sprintf("%s %s with %d of %d votes", names, o.Verb(p), p.Votes, o.Expected)
+		return fmt.Sprintf("%s with %d of %d votes", s, p.Votes, o.Expected)
 	}
-	return fmt.Sprintf("%s %s (%d of %d, %d needed)", names, o.Verb(p), p.Votes, o.Expected, p.Needed)
+	return fmt.Sprintf("%s (%d of %d, %d needed)", s, p.Votes, o.Expected, p.Needed)
 }

@@ -187,7 +187,7 @@ func (r *Reserve) Hindrance() string {
 
 // strandedClause returns a clause about the guests that may not restart, or "".
 func (r *Reserve) strandedClause() string {
-	count, fate := r.Stranded, format.Plural(r.Stranded, "fits", "fit")+" nowhere else"
+	count, fate := r.Stranded, "cannot restart on another node"
 	if count == 0 {
 		count, fate = r.Doubtful, "may not restart"
 	}

@@ -58,7 +58,7 @@ func TestReserves(t *testing.T) {
 		"the sum suffices, but no node": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Demands[5].Memory = 20 << 30 },
 			"node n3 no; they need 24 GiB, and the other nodes have 32 GiB available; " +
-				"guest vm:105 fits nowhere else: it needs 20 GiB of memory, and 16 GiB are left on n1",
+				"guest vm:105 cannot restart on another node: it needs 20 GiB of memory, and 16 GiB are left on n1",
 		},
 		"HA may choose the wrong node": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Offers[2].Host.Bridges = nil },

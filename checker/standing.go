@@ -76,6 +76,9 @@ type Cabling struct {
 	Switches []Uplink    `json:"switches,omitempty"` // as far as LACP or LLDP names them
 	Faults   []PortFault `json:"faults,omitempty"`
 
+	// LinkPorts has the only physical port of each link, or else its interface. Only the node itself knows them.
+	LinkPorts map[int]string `json:"-"`
+
 	Users *LinkUsers `json:"users,omitempty"` // absent: the agent does not tell
 }
 

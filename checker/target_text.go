@@ -12,36 +12,40 @@ func NodesTarget(nodes ...NodeRef) incident.Target {
 	return incident.Target{Kind: incident.TargetNodes, Nodes: nodes, Link: incident.AllLinks}
 }
 
-// PathsText names a target that consists of paths.
+// PathsText names a target that consists of paths: "link 0 between sites a and b", or for all links "the network to site b".
 type PathsText incident.Target
 
 func (t PathsText) String() string {
-	if t.EitherEnd {
-		return fmt.Sprintf("the network between %s and the other nodes%s", t.nearEnd(), OnLink(t.Link))
+	if t.Link == incident.AllLinks {
+		return "the network " + t.ends()
 	}
 
-	var name string
-	switch t.Kind {
-	case incident.TargetCluster:
-		name = "the network of the whole cluster"
-	case incident.TargetPath:
+	return fmt.Sprintf("link %d %s", t.Link, t.ends())
+}
+
+// ends says where the paths lead.
+func (t PathsText) ends() string {
+	switch {
+	case t.EitherEnd:
+		return fmt.Sprintf("between %s and the other nodes", t.nearEnd())
+	case t.Kind == incident.TargetCluster:
+		return "of the whole cluster"
+	case t.Kind == incident.TargetPath:
 		a, b := t.Nodes[0], t.Across[0]
 		if b.ID < a.ID {
 			a, b = b, a
 		}
-		name = fmt.Sprintf("the path between %s and %s", a.Name, b.Name)
-	case incident.TargetLine:
-		name = fmt.Sprintf("the line between sites %s and %s", t.Sites[0], t.Sites[1])
-	case incident.TargetUplink:
-		name = "the line to site " + t.Sites[0]
-	default:
-		name = "the network of " + ListNodes(t.Nodes)
-		if NamesBothEnds(incident.Target(t)) {
-			name = networkFrom(t.Nodes, t.Across)
-		}
+
+		return fmt.Sprintf("between %s and %s", a.Name, b.Name)
+	case t.Kind == incident.TargetLine:
+		return fmt.Sprintf("between sites %s and %s", t.Sites[0], t.Sites[1])
+	case t.Kind == incident.TargetUplink:
+		return "to site " + t.Sites[0]
+	case NamesBothEnds(incident.Target(t)):
+		return fromTo(t.Nodes, t.Across)
 	}
 
-	return name + OnLink(t.Link)
+	return "of " + ListNodes(t.Nodes)
 }
 
 // nearEnd names the site of an uplink, or else the nodes.
@@ -53,9 +57,9 @@ func (t PathsText) nearEnd() string {
 	return ListNodes(t.Nodes)
 }
 
-// networkFrom names the paths between two groups of nodes, from the smaller one. The larger one has several nodes.
+// fromTo names the ends of the paths between two groups of nodes, from the smaller one. The larger one has several nodes.
 // The word "nodes" holds them together, so that a sentence does not seem to end in "a3 is down".
-func networkFrom(a, b []NodeRef) string {
+func fromTo(a, b []NodeRef) string {
 	if len(b) < len(a) {
 		a, b = b, a
 	}
@@ -65,7 +69,7 @@ func networkFrom(a, b []NodeRef) string {
 		far = "nodes " + far
 	}
 
-	return fmt.Sprintf("the network from %s to %s", ListNodes(a), far)
+	return fmt.Sprintf("from %s to %s", ListNodes(a), far)
 }
 
 // OnLink names a link for the end of a clause. It is empty for all links.

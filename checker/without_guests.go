@@ -33,6 +33,14 @@ func (r *Report) WithoutGuestNames() *Report {
 		out.Outcome.ResetCost = new(*o.ResetCost)
 		out.Outcome.ResetCost.Names = nil
 	}
+	if r.HA != nil && r.HA.Placement != nil {
+		out.HA = new(*r.HA)
+		out.HA.Placement = new(*r.HA.Placement)
+		out.HA.Placement.Demands = slices.Clone(r.HA.Placement.Demands)
+		for k := range out.HA.Placement.Demands {
+			out.HA.Placement.Demands[k].Name = ""
+		}
+	}
 	return &out
 }
 

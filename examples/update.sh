@@ -52,7 +52,7 @@ for node in "$@"; do
     # A guest that is not known to arrive elsewhere ends the update before any change. So does a ring that may not stand it.
     answer=$(may_stop --ignore-guests) || { printf '%s\n' "$answer"; exit 1; }
     printf '%s\n' "$answer"
-    if printf '%s\n' "$answer" | grep -Eq '^Stays:|^ +[?] +unknown |^Next:.* relocate '; then
+    if printf '%s\n' "$answer" | grep -Eq '^(Not moved|Stays):|^ +[?] +unknown |^Next:.* relocate '; then
         echo "$node: a guest cannot migrate, or that is unknown; see above, and move or stop it yourself" >&2
         exit 1
     fi

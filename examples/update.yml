@@ -25,7 +25,7 @@
     - name: End before any change if a guest is not known to arrive, or the ring may not stand it
       ansible.builtin.fail:
         msg: "A guest cannot migrate, or that is unknown. Move or stop it yourself: {{ answer.stdout }}"
-      when: answer.stdout is search('(?m)^Stays:|^ +[?] +unknown |^Next:.* relocate ')
+      when: answer.stdout is search('(?m)^(Not moved|Stays):|^ +[?] +unknown |^Next:.* relocate ')
 
     - name: Move the guests outside of HA away
       ansible.builtin.command: "{{ item[0] }} {{ item[1] }}{{ item[2] }}"

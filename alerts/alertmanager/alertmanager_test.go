@@ -132,7 +132,7 @@ func TestRealOnce(t *testing.T) {
 		want  string
 		count int
 	}{
-		{missed, "firing critical stretch stretch/4,5 [over] stretch: the line", 1},
+		{missed, "firing critical stretch stretch/4,5 [over] stretch: The network", 1},
 		{first, "firing critical stretch n1/test", 1},
 		{second, "firing critical stretch n1/test", 2},
 	} {
@@ -157,7 +157,7 @@ func TestReal(t *testing.T) {
 	nodes := []*alertmanager.Notifier{newNotifier(t, url), newNotifier(t, url)}
 	warning, worse := alertstest.Firing(), alertstest.Firing()
 	warning.Severity, worse.Reason = checker.Warning, alerts.Worse
-	const down, was = "stretch stretch/4,5 [critical] stretch: ", "the line between sites north and south "
+	const down, was = "stretch stretch/4,5 [critical] stretch: ", "The network between sites north and south "
 	for _, step := range []struct {
 		alerts.Notification
 		want string

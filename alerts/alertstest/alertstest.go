@@ -116,8 +116,8 @@ func noSecret(t *testing.T, n alerts.Notifier, err error) {
 func Firing() alerts.Notification {
 	since := time.Date(2026, 3, 1, 2, 10, 0, 0, time.UTC)
 	const (
-		fault   = "the line between sites north and south is down"
-		outcome = "if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"
+		fault   = "the network between sites north and south is down"
+		outcome = "if this lasts: n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed)"
 	)
 
 	return alerts.Notification{
@@ -126,9 +126,9 @@ func Firing() alerts.Notification {
 		Incident: checker.Incident{
 			Key: "4,5", Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical, Since: since,
 			Title:    format.TextOf(fault + "; " + outcome),
-			Fault:    incident.Fault{Text: format.TextOf(fault), Past: format.TextOf("the line between sites north and south was down")},
+			Fault:    incident.Fault{Text: format.TextOf(fault), Past: format.TextOf("the network between sites north and south was down")},
 			Effects:  []incident.Effect{{Kind: incident.EffectOther, Text: format.TextOf(outcome)}},
-			Advice:   format.TextOf("repair the line between sites north and south, and do not stop any node on this side until then"),
+			Advice:   format.TextOf("repair the network between sites north and south, and do not stop any node on this side until then"),
 			Timeline: []incident.Event{{At: since, What: "first sign"}, {At: since.Add(1400 * time.Millisecond), What: "critical"}},
 		},
 		Report: report(),
@@ -141,14 +141,14 @@ func Resolved() alerts.Notification {
 	n.Status, n.Reason, n.Severity, n.At = alerts.Resolved, alerts.Over, checker.OK, n.Since.Add(time.Minute)
 	n.Report.Outcome = nil
 	over := n.Incident
-	over.Title, over.Ended = format.TextOf("the line between sites north and south was down; Corosync lost the token once"), n.At
+	over.Title, over.Ended = format.TextOf("the network between sites north and south was down; Corosync lost the token once"), n.At
 	over.Fault.Text, over.Effects = over.Fault.Past, []incident.Effect{{Kind: incident.EffectTokenLost, Text: format.TextOf("Corosync lost the token once")}}
 	n.Incident, n.Report.Past = over, []checker.Incident{over}
 	return n
 }
 
 func report() *checker.Report {
-	const effect = "n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 to 67 s: 3 guests go down"
+	const effect = "n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 s: 3 guests go down"
 
 	nodes := func(names ...string) (out []checker.NodeRef) {
 		for i, name := range names {

@@ -15,9 +15,7 @@ import (
 func ExampleWarning() alerts.Notification {
 	const (
 		fault   = "site south is down or cut off"
-		outcome = "if this lasts: n1, n2, n3 keep quorum with 3 of 5 votes; s1, s2 lose quorum (2 of 5, 3 needed)"
-		advice  = "1. Check the power of s1 and s2, and start them if they are off. 2. If they are on, repair the line between sites north and south. " +
-			"Do not stop n1, n2 or n3"
+		outcome = "if this lasts: n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed)"
 	)
 
 	n := Firing()
@@ -26,10 +24,15 @@ func ExampleWarning() alerts.Notification {
 	i.Title = format.TextOf(fault + "; " + outcome)
 	i.Fault = incident.Fault{Text: format.TextOf(fault)}
 	i.Effects = []incident.Effect{{Kind: incident.EffectOutcome, Text: format.TextOf(outcome)}}
-	i.Advice = format.TextOf(advice)
+
+	o := n.Report.Outcome
+	line := incident.Target{Kind: incident.TargetLine, Nodes: o.Loses, Across: o.Keeps, Sites: []string{"north", "south"}, Link: incident.AllLinks}
+	i.Instruction = incident.Instruction{Action: incident.ActionStartOrRepair, Target: line, Avoid: incident.AvoidStopOnThisSide, Needed: o.Keeps}
+	i.Advice = checker.InstructionText(i.Instruction)
 
 	n.Report.Standing = &checker.ClusterStatus{
-		State: checker.NotSafe, Ground: checker.ReasonSplit, Incident: i.Key, Advice: i.Advice,
+		State: checker.NotSafe, Ground: checker.ReasonSplit, Incident: i.Key, Instruction: i.Instruction, Advice: i.Advice,
+		Detail:  format.Textf("if this lasts, %s", o.ResetCost.Foreseen()),
 		Summary: []format.Text{format.TextOf("site north lost contact with site south"), format.TextOf("site north will keep quorum")},
 	}
 	n.Report.Outcome.ResetCost.In = &checker.Until{

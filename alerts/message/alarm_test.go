@@ -15,8 +15,8 @@ import (
 // TestAllClearBesideQueue checks that an all-clear does not call a queue over that is still full.
 func TestAllClearBesideQueue(t *testing.T) {
 	for wait, want := range map[time.Duration]string{
-		0:           "Fault: the line was full\nIncident: ",
-		time.Second: "Fault: the line is full\nNext: stop what fills it\nIncident: ",
+		0:           "Cause: the line was full.\nThe incident ends",
+		time.Second: "Still broken: the line is full.\nStop or limit what fills ",
 	} {
 		n := alertstest.Firing()
 		n.Reason = alerts.Update
@@ -25,7 +25,7 @@ func TestAllClearBesideQueue(t *testing.T) {
 		i.Alarm.Summary = []format.Text{format.TextOf("the cluster is whole again")}
 		i.Place.Link, i.Queue.Wait = incident.AllLinks, format.Seconds(wait)
 		i.Fault = incident.Fault{Text: format.TextOf("the line is full"), Past: format.TextOf("the line was full")}
-		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionRepair}, format.TextOf("stop what fills it")
+		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionLimitTraffic, Queue: incident.Queue{HadLoad: true}}, format.TextOf("stop what fills it")
 
 		m := New(n, false)
 		if text := m.Text(); !strings.Contains(text, want) {
@@ -44,7 +44,7 @@ func TestVotesBesideFence(t *testing.T) {
 		n.Incident.Kind, n.Report.Outcome = incident.KindHALink, nil
 		n.Report.Quorum = checker.Quorum{Known: true, Quorate: true, Total: total, Expected: 5, Needed: 3}
 
-		if text := New(n, false).Text(); strings.Contains(text, "Votes: ") != want {
+		if text := New(n, false).Text(); strings.Contains(text, " votes are present") != want {
 			t.Errorf("with %d of 5 votes the message is:\n%s", total, text)
 		}
 	}
@@ -53,8 +53,8 @@ func TestVotesBesideFence(t *testing.T) {
 // TestFaultOutlivesAlarm checks that a message says "the split is over" only after a split.
 func TestFaultOutlivesAlarm(t *testing.T) {
 	for divided, want := range map[bool]string{
-		true:  "the split is over, but the line loses packets",
-		false: "the cluster did not split, but the line loses packets",
+		true:  "The split is over, but the line loses packets",
+		false: "The cluster did not split, but the line loses packets",
 	} {
 		n := alertstest.Firing()
 		n.Reason, n.Reunited = alerts.Update, true

@@ -12,7 +12,7 @@ import (
 
 // TestAllClearBesideDeadLink checks that an all-clear does not call a link repaired that is still down.
 func TestAllClearBesideDeadLink(t *testing.T) {
-	for action, want := range map[incident.Action]string{incident.ActionRepair: "is down", incident.ActionFindCause: "was down"} {
+	for action, want := range map[incident.Action]string{incident.ActionRepair: "Still broken: link 1 is down", incident.ActionFindCause: "Cause: link 1 was down"} {
 		n := alertstest.Firing()
 		n.Reason = alerts.Update
 
@@ -21,7 +21,7 @@ func TestAllClearBesideDeadLink(t *testing.T) {
 		i.Place.Link, i.Instruction = 1, incident.Instruction{Action: action}
 		i.Fault = incident.Fault{Text: format.TextOf("link 1 is down"), Past: format.TextOf("link 1 was down")}
 
-		if text := New(n, false).Text(); !strings.Contains(text, "Fault: link 1 "+want) {
+		if text := New(n, false).Text(); !strings.Contains(text, want) {
 			t.Errorf("the all-clear lacks %q:\n%s", want, text)
 		}
 	}

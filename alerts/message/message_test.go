@@ -35,7 +35,7 @@ func TestMessage(t *testing.T) {
 	} {
 		for _, full := range []bool{false, true} {
 			m := New(n, full)
-			if strings.ContainsAny(m.Subject, "\r\n") || len(m.Subject) > 200 {
+			if strings.ContainsAny(m.Subject, "\r\n") || len(m.Subject) > 130 {
 				t.Errorf("%s: subject %q: not one short line", name, m.Subject)
 			}
 			file := name + ".txt"
@@ -74,7 +74,7 @@ func TestRemedies(t *testing.T) {
 
 			m := New(n, true)
 			section, found := strings.CutPrefix(m.Runbook, view.RunbookPage+"#")
-			if strings.Count(m.Text(), "\nNext: ") != 1 || !found || !strings.Contains(string(runbooks), "\n## "+section+"\n") {
+			if strings.Count(m.Text(), view.Sentence(UsualFindingOf(&n.Incident).Advice)) != 1 || !found || !strings.Contains(string(runbooks), "\n## "+section+"\n") {
 				t.Errorf("%v: no remedy in\n%s", n.Incident.Cause, m.Text())
 			}
 		}
@@ -90,7 +90,7 @@ func TestTarget(t *testing.T) {
 	n.Report = &checker.Report{Node: checker.NodeRef{Name: "pve-a"}, Cluster: hosts("pve-a", "198.51.100.7")}
 
 	m := New(n, false)
-	if m.Subject != "[warning] pve-a: the path between x.x.100.7 and pve-a loses packets" || strings.Contains(m.Text(), "Corosync") {
+	if m.Subject != "[warning] pve-a: The path between x.x.100.7 and pve-a loses packets" || strings.Contains(m.Text(), "Corosync") {
 		t.Errorf("%s\n%s", m.Subject, m.Text())
 	}
 }

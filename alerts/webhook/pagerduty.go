@@ -52,10 +52,6 @@ func pagerduty(r *request) {
 		return
 	}
 
-	details := object{}
-	for _, f := range r.message.Facts {
-		details[f.Name] = f.Text
-	}
 	source := "quorumwatch"
 	if r.Report != nil && r.Report.Cluster.Name != "" {
 		source = r.Report.Cluster.Name
@@ -65,7 +61,7 @@ func pagerduty(r *request) {
 	body["payload"] = object{
 		"summary": format.Clip(r.message.Subject, 1024), "source": source,
 		"severity":  level(r.Notification, "critical", "warning", "critical"),
-		"timestamp": r.At.UTC(), "class": r.Incident.Cause, "custom_details": details,
+		"timestamp": r.At.UTC(), "class": r.Incident.Cause, "custom_details": object{"text": r.message.Body("")},
 	}
 
 	links := []object{{"href": r.message.Runbook, "text": "Runbook"}}

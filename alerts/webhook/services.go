@@ -190,7 +190,7 @@ func discord(r *request) {
 		"allowed_mentions": object{"parse": []string{}},
 		"embeds": []object{{
 			"title": format.Clip(withoutMarkdown(r.message.Subject), 256), "url": r.message.Runbook,
-			"description": format.Clip(withoutMarkdown(r.message.Text()), 4096),
+			"description": format.Clip(withoutMarkdown(r.message.Markdown()), 4096),
 			"color":       level(r.Notification, 0xd5351d, 0xc88600, 0x1d7457),
 		}},
 	}
@@ -204,7 +204,7 @@ func discord(r *request) {
 // https://docs.slack.dev/messaging/formatting-message-text
 func slack(r *request) {
 	escape := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
-	r.body = object{"text": "*" + escape(r.message.Subject) + "*\n" + escape(r.message.Text()), "unfurl_links": false}
+	r.body = object{"text": "*" + escape(r.message.Subject) + "*\n" + escape(r.message.Markdown()), "unfurl_links": false}
 }
 
 // slackBot replies in the thread of the incident's first message. If an incident gets worse, the reply is also shown in
@@ -249,9 +249,16 @@ var teamsError = lazyregexp.New(`endpoint returned HTTP error \d{3}`)
 // teams sends the adaptive card that the workflow "Send webhook alerts to a channel" posts.
 // https://learn.microsoft.com/en-us/connectors/teams/#adaptivecarditemschema
 func teams(r *request) {
-	facts := []object{}
-	for _, f := range r.message.Facts {
-		facts = append(facts, object{"title": f.Name, "value": f.Text})
+	blocks := []object{{
+		"type": "TextBlock", "text": r.message.Subject, "weight": "Bolder", "size": "Medium", "wrap": true,
+		"color": level(r.Notification, "Attention", "Warning", "Good"),
+	}}
+	for _, l := range r.message.Lines { // A TextRun is not read as Markdown.
+		run := object{"type": "TextRun", "text": l.Text}
+		if l.Command {
+			run["fontType"] = "Monospace"
+		}
+		blocks = append(blocks, object{"type": "RichTextBlock", "inlines": []object{run}})
 	}
 
 	actions := []object{{"type": "Action.OpenUrl", "title": "Runbook", "url": r.message.Runbook}}
@@ -261,13 +268,7 @@ func teams(r *request) {
 
 	card := object{
 		"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2", "msteams": object{"width": "Full"},
-		"body": []object{
-			{
-				"type": "TextBlock", "text": r.message.Subject, "weight": "Bolder", "size": "Medium", "wrap": true,
-				"color": level(r.Notification, "Attention", "Warning", "Good"),
-			},
-			{"type": "FactSet", "facts": facts},
-		},
+		"body":    blocks,
 		"actions": actions,
 	}
 	r.body = object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}}}

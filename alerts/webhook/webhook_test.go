@@ -151,7 +151,7 @@ func TestTemplate(t *testing.T) {
 	}
 	good := write("good", `{{json .subject}}{{if .votes.quorate}} quorate{{end}}{{with .outcome}} {{json .loses}}{{end}}`)
 	request, _ := capture(t, webhook.Config{TemplateFile: good}, alertstest.Firing())
-	if want := `"[critical] stretch: the line between sites north and south is down" quorate ["s1","s2"]`; !strings.Contains(request, want) {
+	if want := `"[critical] stretch: The network between sites north and south is down" quorate ["s1","s2"]`; !strings.Contains(request, want) {
 		t.Errorf("request %s, want %s", request, want)
 	}
 	for name, text := range map[string]string{"syntax": "{{", "unknown field": "{{.titel}}", "null": "{{.outcome.text}}"} {

@@ -120,7 +120,7 @@ func (c Cluster) Report(at time.Time, state State) *checker.Report {
 		}
 	}
 	r.Margin = checker.Margin{Known: true, Basis: "virtual-token", Now: 0.75, Minute: 0.75, TenMin: 0.75, WorstGap: seconds(token / 4), Coverage: 1, Rings: 8, At: at}
-	over := trouble(at.Add(-3*time.Hour), incident.Cut, checker.Warning, "3@0", "the path between a1 and b1 on link 0 was down", "the path between a1 and b1 on link 0 was down")
+	over := trouble(at.Add(-3*time.Hour), incident.Cut, checker.Warning, "3@0", "link 0 between a1 and b1 was down", "link 0 between a1 and b1 was down")
 	over.Ended, over.Severity = at.Add(-3*time.Hour+4*time.Minute), checker.OK
 	r.Past = []checker.Incident{over}
 	switch state {
@@ -128,9 +128,9 @@ func (c Cluster) Report(at time.Time, state State) *checker.Report {
 		r.Severity, r.Margin.TenMin, r.Margin.WorstGap = checker.Warning, 0.3, seconds(token*7/10)
 		if links > 1 {
 			r.Incidents = append(r.Incidents, trouble(at.Add(-72*time.Minute), incident.Cut, checker.Warning, "b@0",
-				"the line between sites a and b on link 0 is down", "the line between sites a and b on link 0 was down"))
+				"link 0 between sites a and b is down", "link 0 between sites a and b was down"))
 		}
-		const loss = "the line between sites a and b on link %d %s up to 2.4 %% of its packets"
+		const loss = "link %d between sites a and b %s up to 2.4 %% of its packets"
 		r.Incidents = append(r.Incidents, trouble(at.Add(-90*time.Second), incident.Loss, checker.Warning, "b@1",
 			fmt.Sprintf(loss, links-1, "loses"), fmt.Sprintf(loss, links-1, "lost"),
 			incident.Effect{Kind: incident.EffectOutlook, Text: format.TextOf("if this continues, the token is lost every 4 h (2 h to 9 h)")}))
@@ -187,7 +187,7 @@ func (c Cluster) split(r *checker.Report) {
 		}
 	}
 	r.Incidents = append(r.Incidents, trouble(r.At.Add(-10*time.Second), incident.Cut, checker.Critical, "b",
-		"the line between sites a and b is down", "the line between sites a and b was down", incident.Effect{Kind: incident.EffectOutcome, Text: o.Text}))
+		"the network between sites a and b is down", "the network between sites a and b was down", incident.Effect{Kind: incident.EffectOutcome, Text: o.Text}))
 	for _, n := range there.Nodes {
 		r.Findings = append(r.Findings, checker.Finding{
 			Code: checker.CodePeerCut, Severity: checker.Critical, Subject: n.Name, Title: format.TextOf(n.Name + " has been unreachable on all links for 10.0 s"), Since: r.At.Add(-10 * time.Second),

@@ -53,7 +53,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 		}
 	case Degraded:
 		s.Diagnosis, s.State, s.Ground = checker.DiagnosisExposed, checker.AtRisk, checker.ReasonFailingLink
-		s.Reason = format.TextOf("the line between sites a and b loses packets")
+		s.Reason = format.TextOf("the network between sites a and b loses packets")
 		present.Failing = line(len(engine.Links) - 1)
 		present.Pauses = []whatif.WritePause{{Link: len(engine.Links) - 1}}
 		if c.Device {
@@ -64,7 +64,7 @@ func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus
 		}
 	case Split:
 		s.Diagnosis, s.State, s.Ground = checker.DiagnosisSplit, checker.NotSafe, checker.ReasonSplit
-		s.Reason, s.Detail = format.TextOf("the cluster has split"), r.Outcome.Text
+		s.Reason, s.Detail = format.TextOf("the cluster has split"), r.Outcome.Effect
 		present.Absent, present.Apart = siteB, siteB
 	}
 	s.Headline = s.Reason

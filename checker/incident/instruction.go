@@ -42,6 +42,9 @@ type Instruction struct {
 	// DownSince is since when all of them are down. It is zero if that is unknown.
 	DownSince time.Time `json:"down_since,omitzero"`
 
+	// Port is the reporting node's end of the link to repair, if that node is at an end and knows its port.
+	Port LinkPort `json:"port,omitzero"`
+
 	// Queue is the queue that ActionLimitTraffic empties, or the first step of ActionRelieveRing, if it is known.
 	Queue Queue `json:"queue,omitzero"`
 
@@ -70,6 +73,12 @@ type Instruction struct {
 
 	// Deadline is the time from the Report until the action comes too late for one of them. It is nil if that is unknown.
 	Deadline *format.Seconds `json:"deadline,omitempty"`
+}
+
+// LinkPort is where a link begins on a node.
+type LinkPort struct {
+	Node model.NodeRef `json:"node"`
+	Name string        `json:"name"` // of the only physical port, or else of the interface
 }
 
 // Command is a program and its arguments.

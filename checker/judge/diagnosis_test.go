@@ -87,7 +87,7 @@ func unsafeSituations() []situation {
 			s.node("b1").left = true
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisUnsettled, checker.NotSafe, checker.ReasonSplit, incident.ActionRepair, "The ring cannot settle", func(s *scene) {
+		{checker.DiagnosisUnsettled, checker.NotSafe, checker.ReasonSplit, incident.ActionRepair, "the ring cannot settle", func(s *scene) {
 			s.cut("a2")
 			s.stride(5 * time.Second)
 		}},
@@ -218,7 +218,7 @@ func riskySituations() []situation {
 			change(s, func(in *checker.Input) { in.Forecast = forecastScene(in.Now) })
 			s.stride(185 * time.Second)
 		}},
-		{checker.DiagnosisReturning, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionRepair, "unstable: it was split, or close to a split or a fence, 3 times", func(s *scene) {
+		{checker.DiagnosisReturning, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionRepair, "unstable: it was in danger 3 times", func(s *scene) {
 			for range 3 {
 				s.cutSite()
 				s.stride(5 * time.Second)
@@ -299,7 +299,7 @@ func readText(t *testing.T, file string) string {
 	return string(text)
 }
 
-// TestQuorumOverABadLink loses a site while the nodes of the other depend on a link that is too bad for HA.
+// TestQuorumOverABadLink loses a site while the nodes of the other depend on a link that is too unreliable for HA.
 func TestQuorumOverABadLink(t *testing.T) {
 	s := newScene(t, 3*time.Second, 2, stretched...)
 	s.stride(12 * time.Second)

@@ -100,7 +100,7 @@ func TestDiskBelowPmxcfs(t *testing.T) {
 	disk, log.DiskError = checker.Disk{Fault: checker.DiskFull}, s.last.At
 	s.change = func(pve *proxmox.Snapshot) { pve.HA.LRMs[0].Stamp, pve.HA.LRMs[0].Lock = stopped, stopped }
 	s.pass(time.Second)
-	s.wantStanding(checker.AtRisk, "the system disk of a1 is full", "2. Run `systemctl restart pve-cluster`")
+	s.wantStanding(checker.AtRisk, "the system disk of a1 is full", "2. Restart pmxcfs there: `systemctl restart pve-cluster`")
 	s.pass(30 * time.Second)
 	s.wantStanding(checker.NotSafe, "be fenced", "because its system disk is full", "1. Free space", "within")
 
@@ -110,7 +110,7 @@ func TestDiskBelowPmxcfs(t *testing.T) {
 
 	disk = checker.Disk{}
 	s.pass(time.Second)
-	s.wantStanding(checker.NotSafe, "after an error of its disk", "run `systemctl restart pve-cluster` on a1")
+	s.wantStanding(checker.NotSafe, "after an error of its disk", "restart pmxcfs on a1 within", ": `systemctl restart pve-cluster`")
 
 	// The journal has missed the restart.
 	s.change = func(*proxmox.Snapshot) {}

@@ -65,7 +65,7 @@ func TestSecondCutIsAnnouncedAsEarly(t *testing.T) {
 	if first, second := got[0].At.Sub(cuts[0]), got[3].At.Sub(cuts[1]); second > first+500*time.Millisecond {
 		t.Errorf("the first cut is announced after %v, the second after %v", first, second)
 	}
-	if first, second := message.New(got[0], true), message.New(got[3], true); first.Subject != second.Subject || first.Facts[0] != second.Facts[0] {
+	if first, second := message.New(got[0], true), message.New(got[3], true); first.Subject != second.Subject || first.Lines[0] != second.Lines[0] {
 		t.Errorf("first:\n%v\nsecond:\n%v", first, second)
 	}
 }

@@ -126,7 +126,7 @@ func TestMessagesOfForcedQuorum(t *testing.T) {
 	})
 
 	wantMessages(t, got,
-		`^new .* a1 lost contact with a2, a3, b1 and b2. a1 will (probably )?lose quorum in \d s \| .*Do not run .pvecm expected`,
+		`^new .* a1 will (probably )?lose quorum in \d s. a1 lost contact with a2, a3, b1 and b2 \| .*Do not run .pvecm expected`,
 		`^repeat .* a1 has no quorum. a2, a3, b1 and b2 probably keep running \| repair the network of a1. Do not run .pvecm expected`,
 		`^worse .* a1 was forced to have quorum. Guests may run twice unless .* \| unless you know that a2, a3, b1 and b2 are off, switch a1 off now`,
 		`^update .recovering.* The cluster is whole again`,

@@ -23,7 +23,7 @@ func relieve(s *scene) {
 }
 
 func TestForgottenEmergencyStep(t *testing.T) {
-	const undo = "undo the emergency step: `quorumwatch status` on a1"
+	const undo = "undo the emergency step. On a1, this shows the command: `quorumwatch status`"
 
 	s := newHAScene(t)
 	relieve(s.scene)

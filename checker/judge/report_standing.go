@@ -17,22 +17,16 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	}
 
 	found := situationOf(f, r)
-	diagnosis := found.diagnose()
+	d := found.diagnose()
 
-	state, code := found.grade(diagnosis)
-	words := found.headline(diagnosis)
-	first := found.subject(diagnosis)
-	instruction := found.instruction(diagnosis, first)
-	if instruction.Action == "" && (state == checker.NotSafe || state == checker.AtRisk) {
-		instruction = describe.WithoutIncident(f)
-	}
-	instruction.Avoid = describe.Caution(f, instruction)
+	words, first := d.says(found), found.subject(d)
+	instruction := found.instruction(d, first)
 
 	next := &f.Standing
 	s := &checker.ClusterStatus{
-		Diagnosis:   diagnosis,
-		State:       state,
-		Ground:      code,
+		Diagnosis:   d.name,
+		State:       d.state,
+		Ground:      found.ground(d),
 		Reason:      words.Reason,
 		Headline:    words.Shown(),
 		Detail:      words.Detail,
@@ -50,7 +44,7 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 		Disks:       f.Disks,
 		NoWatchdog:  f.In.NoWatchdog,
 	}
-	if first != nil {
+	if first != nil && incident.Open(r.Incidents).WithKey(first.Key) != nil {
 		s.Incident = first.Key
 	}
 	if instruction.Action != "" {
@@ -63,109 +57,53 @@ func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	return s
 }
 
-// grade returns the state of a diagnosis, and the code of its reason.
-func (s *situation) grade(d checker.Diagnosis) (checker.Safety, checker.ReasonCode) {
-	switch d {
-	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed, checker.DiagnosisUnobserved, checker.DiagnosisSafe:
-		return s.Standing.Status.State, s.Standing.Status.Code
-
-	case checker.DiagnosisHALink:
-		return checker.NotSafe, checker.ReasonHALink
-
-	case checker.DiagnosisStandalone, checker.DiagnosisNoCorosync, checker.DiagnosisChanging:
-		return checker.SafetyUnknown, checker.ReasonNoCorosync
-	case checker.DiagnosisLimit:
-		return checker.SafetyUnknown, checker.ReasonLimit
-
-	case checker.DiagnosisTokenAtRisk, checker.DiagnosisWorsening, checker.DiagnosisForecast, checker.DiagnosisReturning:
-		return checker.AtRisk, checker.ReasonTokenLoss
-	case checker.DiagnosisDevice:
-		return checker.AtRisk, checker.ReasonDevice
-	case checker.DiagnosisHAStuck, checker.DiagnosisDisarmed, checker.DiagnosisDisk, checker.DiagnosisStorage, checker.DiagnosisGuestsDown:
-		return checker.AtRisk, checker.ReasonHA
-	case checker.DiagnosisLastPort:
-		return checker.AtRisk, checker.ReasonNextFailure
-	case checker.DiagnosisEased:
-		return checker.AtRisk, checker.ReasonCalm
-
-	case checker.DiagnosisEnded:
-		return checker.Recovering, checker.ReasonCalm
+// ground returns the code of the reason for a diagnosis.
+func (s *situation) ground(d *diagnosis) checker.ReasonCode {
+	if d.state == checker.NotSafe {
+		return cmp.Or(d.ground, s.unsafe, checker.ReasonLost)
 	}
 
-	return checker.NotSafe, cmp.Or(s.unsafe, checker.ReasonLost)
+	return cmp.Or(d.ground, s.Standing.Status.Code)
 }
 
 // subject returns the incident that the headline of a diagnosis is about, or else the most urgent one. It may be nil.
-func (s *situation) subject(d checker.Diagnosis) *checker.Incident {
-	var named *checker.Incident
-
-	switch d {
-	case checker.DiagnosisForced:
-		named = cmp.Or(s.dividing, s.ofKind(incident.KindForcedQuorum), s.incidentWith(func(i checker.Incident) bool { return i.Forced() }))
-	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
-		named = incident.Open(s.report.Incidents).Explaining(s.NodeID(s.counting.Name))
-	case checker.DiagnosisExposed, checker.DiagnosisDevice, checker.DiagnosisGuestsDown:
-		named = s.pending
-	case checker.DiagnosisTokenAtRisk:
-		named = s.threat
-	case checker.DiagnosisWorsening:
-		named = s.worsening
-	case checker.DiagnosisEased:
-		named = cmp.Or(s.eased, s.pending)
-	case checker.DiagnosisReturning:
-		named = s.unstable
-	case checker.DiagnosisHALink:
-		named = s.ofKind(incident.KindHALink)
-	case checker.DiagnosisHAStuck:
-		named = s.ofKind(describe.StuckDaemon(s.Facts).Kind())
-	case checker.DiagnosisDisarmed:
-		named = s.ofKind(incident.KindHADisarmed)
-	case checker.DiagnosisSafe, checker.DiagnosisUnobserved:
-		named = cmp.Or(s.first, s.incidentWith(func(i checker.Incident) bool { return i.Traits().Lapse && incident.Pressing(i.Instruction) }))
-	case checker.DiagnosisDisk:
-		named = s.ofKind(incident.KindDisk)
-	case checker.DiagnosisStorage:
-		named = s.ofKind(incident.KindStorage)
-	case checker.DiagnosisLastPort:
-		named = s.ofKind(incident.KindPort)
+func (s *situation) subject(d *diagnosis) (named *checker.Incident) {
+	if d.about != nil {
+		named = d.about(s)
 	}
 
 	return cmp.Or(named, s.dividing, s.departure, s.first)
 }
 
 // instruction returns the one thing to do for a diagnosis and its incident, which may be nil. It is zero if nothing is known.
-func (s *situation) instruction(d checker.Diagnosis, i *checker.Incident) incident.Instruction {
-	var asked incident.Instruction
+func (s *situation) instruction(d *diagnosis, i *checker.Incident) (in incident.Instruction) {
 	if i != nil {
-		asked = i.Instruction
+		in = i.Instruction
 	}
 
-	switch d {
-	case checker.DiagnosisForced:
-		return describe.ForcedInstruction(s.Facts)
-	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
-		return s.forCountdown()
-	case checker.DiagnosisRepaired:
-		return incident.Instruction{Action: incident.ActionAwaitRing}
-	case checker.DiagnosisCorosyncGone, checker.DiagnosisSplit, checker.DiagnosisCutComing:
-		return s.forMissingNodes(asked)
+	if d.step != nil {
+		in = d.step(s, in)
+	} else {
+		in = s.forPresentFault(in)
+	}
+	if in.Action == "" && (d.state == checker.NotSafe || d.state == checker.AtRisk) {
+		in = describe.WithoutIncident(s.Facts)
+	}
 
-	case checker.DiagnosisGuestsDown:
-		if incident.AsksForWork(asked) {
-			return asked
-		}
-		return incident.Instruction{Action: incident.ActionAwaitHA}
-	case checker.DiagnosisEnded:
-		return incident.Instruction{Action: incident.ActionFindCause}
-	case checker.DiagnosisSafe, checker.DiagnosisEased:
+	return describe.Completed(s.Facts, in)
+}
+
+// forGuests returns the step while HA has yet to start guests.
+func (s *situation) forGuests(asked incident.Instruction) incident.Instruction {
+	if incident.AsksForWork(asked) {
 		return asked
 	}
 
-	return s.forPresentFault(asked)
+	return incident.Instruction{Action: incident.ActionAwaitHA}
 }
 
 // forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
-func (s *situation) forCountdown() incident.Instruction {
+func (s *situation) forCountdown(incident.Instruction) incident.Instruction {
 	ofCut := facts.CutExplains(s.counting) && !describe.LastLinkExplains(s.Facts, s.counting)
 	if ofCut && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
 		return s.dividing.Instruction

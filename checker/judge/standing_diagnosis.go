@@ -11,143 +11,280 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
-// diagnose names the situation. The first case that applies counts, so each may assume that the earlier ones do not.
-func (s *situation) diagnose() checker.Diagnosis {
-	f, next := s.Facts, &s.Standing
+// A diagnosis is one situation of the cluster: when it holds, what it is called, and what to do.
+type diagnosis struct {
+	name  checker.Diagnosis
+	state checker.Safety
 
-	switch {
-	case f.Danger.Has(outage.Forced):
-		return checker.DiagnosisForced
-	case s.own != nil && !facts.CutExplains(s.own):
-		return checker.DiagnosisOwnCountdown
-	case f.Danger.Has(outage.BadLastLink) && s.counting == nil && !hasSides(f) && !s.inquorate():
-		return checker.DiagnosisHALink
-	case s.unsafe != "" && s.onlyWaits():
-		return checker.DiagnosisRepaired
-	case s.departure != nil:
-		return checker.DiagnosisCorosyncGone
-	case s.own != nil && !hasSides(f):
-		return checker.DiagnosisOwnCountdown
-	case hasSides(f) && facts.SideDecided(f):
-		return checker.DiagnosisSplit
-	case hasSides(f):
-		return checker.DiagnosisCutComing
-	case f.Split != nil:
-		return checker.DiagnosisUnsettled
-	case s.unsafe == checker.ReasonReset:
-		return checker.DiagnosisCountdown
-	case s.joins():
-		return checker.DiagnosisChanging
-	case s.inquorate():
-		return checker.DiagnosisNoQuorum
-	case s.unsafe == checker.ReasonForming:
-		return checker.DiagnosisForming
-	case s.unsafe == checker.ReasonLost:
-		return checker.DiagnosisLost
-	case s.unsafe == checker.ReasonNoQuorum:
-		return checker.DiagnosisPeerNoQuorum
+	// ground is empty if the symptom or the next failure has it.
+	ground checker.ReasonCode
 
-	case f.Standalone:
-		return checker.DiagnosisStandalone
-	case !s.report.Corosync.Fresh || !s.report.Quorum.Known || next.Present == nil:
-		return checker.DiagnosisNoCorosync
-	case next.Err != nil:
-		return checker.DiagnosisLimit
-	case next.Prospect == nil && s.formsAsUsual():
-		return s.tokenAtRisk()
-	case next.Prospect == nil:
-		return checker.DiagnosisChanging
+	// holds may assume that no earlier row does.
+	holds func(*situation) bool
+	says  func(*situation) facts.Headline
 
-	// From here on the ring is settled, and has quorum.
-	case next.Status.State == checker.NotSafe:
-		return checker.DiagnosisLosingQuorum
-	case describe.DiskStopsPmxcfs(f):
-		return checker.DiagnosisDisk
-	case s.unstable != nil:
-		return checker.DiagnosisReturning
-	case next.Status.State == checker.AtRisk:
-		return checker.DiagnosisExposed
-	case s.threat != nil, s.worsening != nil:
-		return s.tokenAtRisk()
-	case len(next.Present.NoDevice)+len(lossyToDevice(f)) > 0:
-		return checker.DiagnosisDevice
-	case describe.StuckDaemon(f) != "":
-		return checker.DiagnosisHAStuck
-	case f.Protection.Disarmed.Forgotten():
-		return checker.DiagnosisDisarmed
-	case len(facts.StaleStatuses(f)) > 0:
-		return checker.DiagnosisStorage
-	case describe.OnLastPort(f):
-		return checker.DiagnosisLastPort
-	case facts.AwaitedGuests(f) > 0:
-		return checker.DiagnosisGuestsDown
-	case next.Status.State == checker.SafetyUnknown:
-		return checker.DiagnosisUnobserved
-	case s.eased != nil, s.ended != nil && s.faultRemains():
-		return checker.DiagnosisEased
-	case s.ended != nil:
-		return checker.DiagnosisEnded
-	case s.forecast() != nil:
-		return checker.DiagnosisForecast
+	// about returns the incident that the headline is about. If it is nil, or finds none, that is the most urgent one.
+	about func(*situation) *checker.Incident
+
+	// step gets what that incident asks for. If it is nil, that counts while its fault lasts.
+	step func(*situation, incident.Instruction) incident.Instruction
+}
+
+// diagnose returns the first row that holds.
+func (s *situation) diagnose() *diagnosis {
+	return &diagnoses[slices.IndexFunc(diagnoses, func(d diagnosis) bool { return d.holds(s) })]
+}
+
+var diagnoses = []diagnosis{
+	{
+		name: checker.DiagnosisForced, state: checker.NotSafe,
+		holds: func(s *situation) bool { return s.Danger.Has(outage.Forced) },
+		says:  func(s *situation) facts.Headline { return s.summing(describe.ForcedClauses(s.Facts)) },
+		about: func(s *situation) *checker.Incident {
+			return cmp.Or(s.dividing, s.ofKind(incident.KindForcedQuorum), s.incidentWith(func(i checker.Incident) bool { return i.Forced() }))
+		},
+		step: func(s *situation, _ incident.Instruction) incident.Instruction {
+			return describe.ForcedInstruction(s.Facts)
+		},
+	},
+	{
+		name: checker.DiagnosisOwnCountdown, state: checker.NotSafe,
+		holds: (*situation).resetsWithoutCut,
+		says:  (*situation).countdownHeadline,
+		about: (*situation).ofCountdown,
+		step:  (*situation).forCountdown,
+	},
+	{
+		name: checker.DiagnosisHALink, state: checker.NotSafe, ground: checker.ReasonHALink,
+		holds: func(s *situation) bool {
+			return s.Danger.Has(outage.BadLastLink) && s.counting == nil && !hasSides(s.Facts) && !s.inquorate()
+		},
+		says:  (*situation).lastLinkHeadline,
+		about: ofKind(incident.KindHALink),
+	},
+	{
+		name: checker.DiagnosisRepaired, state: checker.NotSafe,
+		holds: (*situation).onlyWaits,
+		says:  (*situation).repairedHeadline,
+		step:  always(incident.ActionAwaitRing),
+	},
+	{
+		name: checker.DiagnosisCorosyncGone, state: checker.NotSafe,
+		holds: func(s *situation) bool { return s.departure != nil },
+		says: func(s *situation) facts.Headline {
+			return s.summing(departureClauses(s.Facts, s.departure, s.report.Incidents))
+		},
+		step: (*situation).forMissingNodes,
+	},
+	{
+		name: checker.DiagnosisSplit, state: checker.NotSafe,
+		holds: func(s *situation) bool { return hasSides(s.Facts) && s.Split.Decided() },
+		says:  (*situation).sidesHeadline,
+		step:  (*situation).forMissingNodes,
+	},
+	{
+		name: checker.DiagnosisCutComing, state: checker.NotSafe,
+		holds: func(s *situation) bool { return hasSides(s.Facts) },
+		says:  (*situation).sidesHeadline,
+		step:  (*situation).forMissingNodes,
+	},
+	{
+		name: checker.DiagnosisUnsettled, state: checker.NotSafe,
+		holds: func(s *situation) bool { return s.Split != nil },
+		says:  (*situation).unsettledHeadline,
+	},
+	{
+		name: checker.DiagnosisCountdown, state: checker.NotSafe,
+		holds: shows(checker.ReasonReset),
+		says:  (*situation).countdownHeadline,
+		about: (*situation).ofCountdown,
+		step:  (*situation).forCountdown,
+	},
+	{
+		name: checker.DiagnosisNoQuorum, state: checker.NotSafe,
+		holds: func(s *situation) bool { return s.inquorate() && !s.joins() },
+		says:  (*situation).noQuorumHeadline,
+	},
+	{
+		name: checker.DiagnosisForming, state: checker.NotSafe,
+		holds: shows(checker.ReasonForming),
+		says:  saying("Corosync has lost its token, and the ring is forming again"),
+	},
+	{
+		name: checker.DiagnosisLost, state: checker.NotSafe,
+		holds: shows(checker.ReasonLost),
+		says:  (*situation).lostHeadline,
+	},
+	{
+		name: checker.DiagnosisPeerNoQuorum, state: checker.NotSafe,
+		holds: func(s *situation) bool { return s.unsafe == checker.ReasonNoQuorum && !s.joins() },
+		says: func(s *situation) facts.Headline {
+			who := checker.SubjectOf(facts.PeersWith(s.Facts, facts.MemberWithoutQuorum))
+			return facts.Headline{Reason: checker.Statement{Who: who, Verb: checker.LosesQuorum}.Text()}
+		},
+	},
+
+	{
+		name: checker.DiagnosisStandalone, state: checker.SafetyUnknown, ground: checker.ReasonNoCorosync,
+		holds: func(s *situation) bool { return s.Standalone },
+		says: func(s *situation) facts.Headline {
+			return facts.HeadlineOf("this node is not in a cluster").So(standaloneDetail(s.Facts))
+		},
+	},
+	{
+		name: checker.DiagnosisNoCorosync, state: checker.SafetyUnknown, ground: checker.ReasonNoCorosync,
+		holds: func(s *situation) bool {
+			return !s.joins() && (!s.report.Corosync.Fresh || !s.report.Quorum.Known || s.Standing.Present == nil)
+		},
+		says: (*situation).noCorosyncHeadline,
+	},
+	{
+		name: checker.DiagnosisLimit, state: checker.SafetyUnknown, ground: checker.ReasonLimit,
+		holds: func(s *situation) bool { return s.Standing.Err != nil },
+		says:  (*situation).limitHeadline,
+	},
+	{
+		name: checker.DiagnosisChanging, state: checker.SafetyUnknown, ground: checker.ReasonNoCorosync,
+		holds: func(s *situation) bool { return s.joins() || s.Standing.Prospect == nil && !s.formsAsUsual() },
+		says:  saying("the membership is changing"),
+	},
+
+	// From here on the ring has quorum. It is settled, or else a threat or a worsening link explains that it forms.
+	{
+		name: checker.DiagnosisLosingQuorum, state: checker.NotSafe, ground: checker.ReasonNoQuorum,
+		holds: settled(func(s *situation) bool { return s.Standing.Status.State == checker.NotSafe }),
+		says:  (*situation).exposedHeadline,
+	},
+	{
+		name: checker.DiagnosisDisk, state: checker.AtRisk, ground: checker.ReasonHA,
+		holds: settled(func(s *situation) bool { return describe.DiskStopsPmxcfs(s.Facts) }),
+		says:  func(s *situation) facts.Headline { return conditionHeadline(describe.DiskConditions(s.Facts)[0]) },
+		about: ofKind(incident.KindDisk),
+	},
+	{
+		name: checker.DiagnosisReturning, state: checker.AtRisk, ground: checker.ReasonTokenLoss,
+		holds: settled(func(s *situation) bool { return s.unstable != nil }),
+		says:  func(s *situation) facts.Headline { return facts.Headline{Reason: s.unstable.Fault.Text} },
+		about: func(s *situation) *checker.Incident { return s.unstable },
+	},
+	{
+		name: checker.DiagnosisExposed, state: checker.AtRisk,
+		holds: settled(func(s *situation) bool { return s.Standing.Status.State == checker.AtRisk }),
+		says:  (*situation).exposedHeadline,
+		about: pending,
+	},
+	{
+		name: checker.DiagnosisTokenAtRisk, state: checker.AtRisk, ground: checker.ReasonTokenLoss,
+		holds: func(s *situation) bool { return s.threat != nil },
+		says:  (*situation).threatHeadline,
+		about: func(s *situation) *checker.Incident { return s.threat },
+	},
+	{
+		name: checker.DiagnosisWorsening, state: checker.AtRisk, ground: checker.ReasonTokenLoss,
+		holds: func(s *situation) bool { return s.worsening != nil },
+		says: func(s *situation) facts.Headline {
+			return facts.Headline{Reason: s.worsening.Title, Short: s.worsening.Fault.Text, Detail: describe.RiseRisk(s.worsening)}
+		},
+		about: func(s *situation) *checker.Incident { return s.worsening },
+	},
+	{
+		name: checker.DiagnosisDevice, state: checker.AtRisk, ground: checker.ReasonDevice,
+		holds: func(s *situation) bool { return len(s.Standing.Present.NoDevice)+len(lossyToDevice(s.Facts)) > 0 },
+		says:  (*situation).lostDeviceHeadline,
+		about: pending,
+	},
+	{
+		name: checker.DiagnosisHAStuck, state: checker.AtRisk, ground: checker.ReasonHA,
+		holds: func(s *situation) bool { return describe.StuckDaemon(s.Facts) != "" },
+		says: func(s *situation) facts.Headline {
+			return conditionHeadline(describe.Condition{Account: describe.HAAccount(s.Facts, describe.StuckWaits(s.Facts, describe.StuckDaemon(s.Facts)))})
+		},
+		about: func(s *situation) *checker.Incident { return s.ofKind(describe.StuckDaemon(s.Facts).Kind()) },
+	},
+	{
+		name: checker.DiagnosisDisarmed, state: checker.AtRisk, ground: checker.ReasonHA,
+		holds: func(s *situation) bool { return s.Protection.Disarmed.Forgotten() },
+		says: func(s *situation) facts.Headline {
+			return conditionHeadline(describe.Condition{Account: describe.DisarmedAccount(s.Facts)})
+		},
+		about: ofKind(incident.KindHADisarmed),
+	},
+	{
+		name: checker.DiagnosisStorage, state: checker.AtRisk, ground: checker.ReasonHA,
+		holds: func(s *situation) bool { return len(facts.StaleStatuses(s.Facts)) > 0 },
+		says:  func(s *situation) facts.Headline { return conditionHeadline(describe.StorageConditions(s.Facts)[0]) },
+		about: ofKind(incident.KindStorage),
+	},
+	{
+		name: checker.DiagnosisLastPort, state: checker.AtRisk, ground: checker.ReasonNextFailure,
+		holds: func(s *situation) bool { return describe.OnLastPort(s.Facts) },
+		says: func(s *situation) facts.Headline {
+			return conditionHeadline(describe.PortCondition(s.Facts, describe.FaultyPorts(s.Facts)))
+		},
+		about: ofKind(incident.KindPort),
+	},
+	{
+		name: checker.DiagnosisGuestsDown, state: checker.AtRisk, ground: checker.ReasonHA,
+		holds: func(s *situation) bool { return facts.AwaitedGuests(s.Facts) > 0 },
+		says:  (*situation).guestsDownHeadline,
+		about: pending,
+		step:  (*situation).forGuests,
+	},
+	{
+		name: checker.DiagnosisUnobserved, state: checker.SafetyUnknown, ground: checker.ReasonUnobserved,
+		holds: func(s *situation) bool { return s.Standing.Status.State == checker.SafetyUnknown },
+		says:  func(s *situation) facts.Headline { return s.Standing.Status.Headline },
+		about: (*situation).firstOrLapse,
+	},
+	{
+		name: checker.DiagnosisEased, state: checker.AtRisk, ground: checker.ReasonCalm,
+		holds: func(s *situation) bool { return s.eased != nil || s.ended != nil && s.faultRemains() },
+		says:  (*situation).easedHeadline,
+		about: func(s *situation) *checker.Incident { return cmp.Or(s.eased, s.pending) },
+		step:  asAsked,
+	},
+	{
+		name: checker.DiagnosisEnded, state: checker.Recovering, ground: checker.ReasonCalm,
+		holds: func(s *situation) bool { return s.ended != nil },
+		says:  (*situation).endedHeadline,
+		step:  always(incident.ActionFindCause),
+	},
+	{
+		name: checker.DiagnosisForecast, state: checker.AtRisk, ground: checker.ReasonTokenLoss,
+		holds: func(s *situation) bool { return s.forecast() != nil },
+		says:  func(s *situation) facts.Headline { return facts.Headline{Reason: s.forecast().Title} },
+	},
+	{
+		name: checker.DiagnosisSafe, state: checker.Safe, ground: checker.ReasonNone,
+		holds: func(*situation) bool { return true },
+		says:  (*situation).safeHeadline,
+		about: (*situation).firstOrLapse,
+		step:  asAsked,
+	},
+}
+
+func shows(symptom checker.ReasonCode) func(*situation) bool {
+	return func(s *situation) bool { return s.unsafe == symptom }
+}
+
+func settled(holds func(*situation) bool) func(*situation) bool {
+	return func(s *situation) bool { return s.Standing.Prospect != nil && holds(s) }
+}
+
+func saying(reason string) func(*situation) facts.Headline {
+	return func(*situation) facts.Headline { return facts.HeadlineOf("%s", reason) }
+}
+
+func ofKind(kind incident.Kind) func(*situation) *checker.Incident {
+	return func(s *situation) *checker.Incident { return s.ofKind(kind) }
+}
+
+func pending(s *situation) *checker.Incident { return s.pending }
+
+func always(action incident.Action) func(*situation, incident.Instruction) incident.Instruction {
+	return func(*situation, incident.Instruction) incident.Instruction {
+		return incident.Instruction{Action: action}
 	}
-
-	return checker.DiagnosisSafe
 }
 
-// faultRemains reports whether a fault goes on that makes no failure cost more. A dead or lossy link may have no
-// incident yet, and the headline names every link that the next failures count as down or failing.
-func (s *situation) faultRemains() bool {
-	links := s.Standing.Present
-
-	return s.lasting != nil || len(links.Down)+len(links.Failing) > 0 || s.lossWithoutIncident() != nil
-}
-
-// lossWithoutIncident returns a warning about a lossy path that belongs to no incident, or nil.
-func (s *situation) lossWithoutIncident() *checker.Finding {
-	for k := range s.report.Findings {
-		if x := &s.report.Findings[k]; x.Code == checker.CodePathLoss && x.Severity >= checker.Warning && x.Incident == "" {
-			return x
-		}
-	}
-
-	return nil
-}
-
-// tokenAtRisk names the situation in which a place is costly, or else on its way there.
-func (s *situation) tokenAtRisk() checker.Diagnosis {
-	if s.threat == nil {
-		return checker.DiagnosisWorsening
-	}
-
-	return checker.DiagnosisTokenAtRisk
-}
-
-// hasSides reports whether a cut divides the cluster into sides whose nodes reach each other.
-func hasSides(f *facts.Facts) bool {
-	return f.Split != nil && f.Split.Transitive && len(f.Split.Partitions) > 1
-}
-
-// onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
-func (s *situation) onlyWaits() bool {
-	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
-		return false
-	}
-	if s.Danger.Has(outage.BadLastLink) {
-		return false
-	}
-	if s.Danger.Repaired {
-		return true
-	}
-
-	// This node may have seen the cut only in the bulletins of others.
-	i := cmp.Or(s.dividing, s.departure, s.first)
-
-	return i != nil && i.Instruction.Action == incident.ActionAwaitRing && !slices.ContainsFunc(s.report.Incidents, s.stillDivides)
-}
-
-// stillDivides reports whether an incident keeps nodes apart, or keeps them from voting, and asks for a repair.
-func (s *situation) stillDivides(i checker.Incident) bool {
-	costly := describe.Divides(s.Facts, &i) || len(i.Lost) > 0 || i.NoQuorum
-
-	return costly && !i.Traits().Condition && incident.AsksForWork(i.Instruction)
-}
+func asAsked(_ *situation, asked incident.Instruction) incident.Instruction { return asked }

@@ -15,95 +15,70 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// headline words a diagnosis.
-func (s *situation) headline(d checker.Diagnosis) facts.Headline {
-	f, next := s.Facts, &s.Standing
+// This file has the headlines of the diagnoses.
 
-	switch d {
-	case checker.DiagnosisForced:
-		return s.summing(describe.ForcedClauses(f))
-	case checker.DiagnosisOwnCountdown, checker.DiagnosisCountdown:
-		h := facts.HeadlineOf("%s about to be fenced", facts.NamesWithVerb(f.Danger.Resetting, "is", "are"))
-		h.Short = format.TextOf(s.counting.Countdown())
+func (s *situation) countdownHeadline() facts.Headline {
+	all := checker.Fence(checker.SubjectOf(s.Danger.Resetting), nil, true)
 
-		return h
-	case checker.DiagnosisHALink:
-		return conditionHeadline(describe.LastLinkCondition(f, s.report.Incidents))
-	case checker.DiagnosisRepaired:
-		return s.repairedHeadline()
-	case checker.DiagnosisCorosyncGone:
-		return s.summing(departureClauses(f, s.departure, s.report.Incidents))
-	case checker.DiagnosisSplit, checker.DiagnosisCutComing:
-		return s.summing(sidesClauses(f, s.dividing))
-	case checker.DiagnosisUnsettled:
-		return s.unsettledHeadline()
-	case checker.DiagnosisNoQuorum:
-		return facts.HeadlineOf("%s has no quorum", f.Local.Name)
-	case checker.DiagnosisForming:
-		return facts.HeadlineOf("Corosync has lost its token, and the ring is forming again")
-	case checker.DiagnosisLost:
-		if told := facts.PeersWith(f, facts.PagedByOthers); len(told) > 0 {
-			return facts.HeadlineOf("%s not in the membership, and in danger according to other nodes", facts.NamesWithVerb(told, "is", "are"))
-		}
+	return facts.Headline{Reason: all.Text(), Short: format.TextOf(s.counting.Countdown())}
+}
 
-		return facts.HeadlineOf("%s not in the membership, and did not leave cleanly", facts.NamesWithVerb(facts.PeersWith(f, facts.Expelled), "is", "are"))
-	case checker.DiagnosisPeerNoQuorum:
-		return facts.HeadlineOf("%s no quorum", facts.NamesWithVerb(facts.PeersWith(f, facts.MemberWithoutQuorum), "has", "have"))
+func (s *situation) lastLinkHeadline() facts.Headline {
+	a := describe.LastLinkCondition(s.Facts, s.report.Incidents).Account
 
-	case checker.DiagnosisStandalone:
-		return facts.HeadlineOf("this node is not in a cluster").So(standaloneDetail(f))
-	case checker.DiagnosisNoCorosync:
-		daemon := &s.report.Corosync
-		why := format.TextOf(cmp.Or(daemon.Reason, "Corosync there: "+daemon.State))
+	return facts.HeadlineOf("%s: %s", a.Effects[0].Text, a.Fault.Text)
+}
 
-		return facts.HeadlineOf("%s gets no answer from Corosync", cmp.Or(f.Local.Name, "this node")).So(why)
-	case checker.DiagnosisLimit:
-		return facts.HeadlineOf("the next failures cannot be computed").So(format.Textf("%v", next.Err))
-	case checker.DiagnosisChanging:
-		return facts.HeadlineOf("the membership is changing")
+func (s *situation) sidesHeadline() facts.Headline {
+	return s.summing(sidesClauses(s.Facts, s.dividing))
+}
 
-	case checker.DiagnosisLosingQuorum, checker.DiagnosisExposed:
-		return s.exposedHeadline()
-	case checker.DiagnosisTokenAtRisk:
-		if describe.LossOutlastsCut(f, s.threat) {
-			return facts.Headline{Reason: describe.LossAfterCut(f, s.threat)}
-		}
+func (s *situation) noQuorumHeadline() facts.Headline {
+	q := s.report.Quorum
+	own := checker.Statement{Who: checker.Subject{Name: s.Local.Name}, Verb: checker.LosesQuorum}
 
-		return facts.Headline{Reason: s.threat.Title, Short: s.threat.Fault.Text, Detail: describe.TokenRisk(f, s.threat)}
-	case checker.DiagnosisWorsening:
-		return facts.Headline{Reason: s.worsening.Title, Short: s.worsening.Fault.Text, Detail: describe.RiseRisk(s.worsening)}
-	case checker.DiagnosisDevice:
-		return lostDeviceHeadline(f)
-	case checker.DiagnosisHAStuck:
-		a := describe.HAAccount(f, describe.StuckWaits(f, describe.StuckDaemon(f)))
+	return facts.Headline{Reason: own.Text(), Detail: format.Textf("%d of %d votes are present, and %d are needed", q.Total, q.Expected, q.Needed)}
+}
 
-		return facts.Headline{Reason: a.Fault.Text, Detail: a.Effects[0].Text}
-	case checker.DiagnosisDisarmed:
-		return conditionHeadline(describe.Condition{Account: describe.DisarmedAccount(f)})
-	case checker.DiagnosisDisk:
-		return conditionHeadline(describe.DiskConditions(f)[0])
-	case checker.DiagnosisStorage:
-		return conditionHeadline(describe.StorageConditions(f)[0])
-	case checker.DiagnosisLastPort:
-		return conditionHeadline(describe.PortCondition(f, describe.FaultyPorts(f)))
-	case checker.DiagnosisGuestsDown:
-		n := facts.AwaitedGuests(f)
-
-		return facts.HeadlineOf("%s %s down, and HA has yet to restart %s", format.Count(n, "guest"), format.Plural(n, "is", "are"), format.Plural(n, "it", "them"))
-	case checker.DiagnosisReturning:
-		return facts.Headline{Reason: s.unstable.Fault.Text}
-
-	case checker.DiagnosisEnded:
-		return facts.HeadlineOf("the fault ended %s ago", s.wholeAgo(s.ended.Warned)).So(remainingFaults(next))
-	case checker.DiagnosisForecast:
-		return facts.Headline{Reason: s.forecast().Title}
-	case checker.DiagnosisEased:
-		return s.easedHeadline()
-	case checker.DiagnosisSafe:
-		return s.safeHeadline()
+func (s *situation) lostHeadline() facts.Headline {
+	if told := facts.PeersWith(s.Facts, facts.PagedByOthers); len(told) > 0 {
+		return facts.HeadlineOf("%s not in the membership, and in danger according to other nodes", facts.NamesWithVerb(told, "is", "are"))
 	}
 
-	return next.Status.Headline
+	expelled := facts.PeersWith(s.Facts, facts.Expelled)
+
+	return facts.HeadlineOf("%s not in the membership, and did not leave cleanly", facts.NamesWithVerb(expelled, "is", "are"))
+}
+
+func (s *situation) noCorosyncHeadline() facts.Headline {
+	daemon := &s.report.Corosync
+	why := format.TextOf(cmp.Or(daemon.Reason, "Corosync there: "+daemon.State))
+
+	return facts.HeadlineOf("%s gets no answer from Corosync", cmp.Or(s.Local.Name, "this node")).So(why)
+}
+
+func (s *situation) limitHeadline() facts.Headline {
+	return facts.HeadlineOf("the next failures cannot be computed").So(format.Textf("%v", s.Standing.Err))
+}
+
+func (s *situation) threatHeadline() facts.Headline {
+	if describe.LossOutlastsCut(s.Facts, s.threat) {
+		return facts.Headline{Reason: describe.LossAfterCut(s.Facts, s.threat)}
+	}
+
+	return facts.Headline{Reason: s.threat.Title, Short: s.threat.Fault.Text, Detail: describe.TokenRisk(s.Facts, s.threat)}
+}
+
+func (s *situation) guestsDownHeadline() facts.Headline {
+	n := facts.AwaitedGuests(s.Facts)
+
+	return facts.HeadlineOf("%s %s down, and HA has yet to restart %s", format.Count(n, "guest"), format.Plural(n, "is", "are"), format.Plural(n, "it", "them"))
+}
+
+func (s *situation) endedHeadline() facts.Headline {
+	ago := format.Whole(max(time.Second, s.Ago(s.ended.Warned)))
+
+	return facts.HeadlineOf("the fault ended %s ago", ago).So(remainingFaults(&s.Standing))
 }
 
 // conditionHeadline names the fault of a condition, and its first effect.
@@ -133,7 +108,21 @@ func (s *situation) safeHeadline() facts.Headline {
 		}
 	}
 
+	// A step needs its subject, so a fault that goes on comes before what the cluster survives.
+	if i := cmp.Or(s.first, s.tolerated()); i != nil && (i.Tolerated || incident.Pressing(i.Instruction)) {
+		return facts.Headline{Reason: h.Reason, Short: i.Fault.Text, Detail: repairSoon(i)}.Noting(h.Reason).Noting(h.Detail)
+	}
+
 	return h
+}
+
+// repairSoon says how urgent a fault is that Corosync tolerates. It is empty for any other.
+func repairSoon(i *checker.Incident) format.Text {
+	if !i.Tolerated {
+		return format.Text{}
+	}
+
+	return format.TextOf("the fault has not ended: repair it this week")
 }
 
 // easedHeadline names the fault that goes on, and says why the cluster is not called safe yet.
@@ -145,7 +134,7 @@ func (s *situation) easedHeadline() facts.Headline {
 	case i.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, i): // Nobody knows that it is better.
 		return facts.Headline{Reason: i.Fault.Text, Detail: next.Status.Reason}
 	case s.goesOn(i):
-		return facts.Headline{Reason: i.Fault.Text, Detail: waits}
+		return facts.Headline{Reason: i.Fault.Text, Detail: repairSoon(i)}.Noting(waits)
 	case s.lasting != nil:
 		return facts.HeadlineOf("one fault has ended, but %s", s.lasting.Fault.Text).So(waits)
 	case len(next.Prospect.Faults) > 0:
@@ -163,8 +152,10 @@ func (s *situation) summing(clauses []format.Text) facts.Headline {
 	for _, clause := range clauses[1:] {
 		h.Reason = format.Textf("%s; %s", h.Reason, clause)
 	}
-	if s.unsafe == checker.ReasonSplit {
-		h.Detail = s.Split.Text
+
+	// Once the membership has changed, the clauses or the step have the countdown.
+	if o := s.Split; o != nil && !o.Happened && s.counting == nil && o.ResetCost != nil && len(o.ResetCost.Resets) > 0 {
+		h.Detail = format.Textf("if this lasts, %s", o.ResetCost.Foreseen())
 	}
 
 	return h
@@ -175,7 +166,7 @@ func (s *situation) repairedHeadline() facts.Headline {
 	const back = "the network is back"
 
 	f := s.Facts
-	if hasSides(f) && facts.SideDecided(f) {
+	if hasSides(f) && f.Split.Decided() {
 		return s.summing(append([]format.Text{format.TextOf(back)}, settledClauses(f)...))
 	}
 
@@ -184,7 +175,7 @@ func (s *situation) repairedHeadline() facts.Headline {
 		h = facts.HeadlineOf(back+", but the countdown on %s has not stopped yet", checker.ListNodes(resetting))
 	}
 	if s.own != nil && s.own.Reset != nil {
-		h.Detail = format.Textf("unless it stops, %s will be fenced in %s", s.own.Name, *s.own.Reset)
+		h.Detail = format.Textf("unless it stops, %s", s.own.Fence())
 	}
 
 	return h
@@ -193,10 +184,14 @@ func (s *situation) repairedHeadline() facts.Headline {
 // unsettledHeadline says what keeps the ring from settling.
 func (s *situation) unsettledHeadline() facts.Headline {
 	if i := s.dividing; i != nil && !s.Split.Transitive && !describe.Revived(s.Facts, i) {
-		return s.summing([]format.Text{i.Fault.Text, format.TextOf("the ring cannot settle, and any node may lose quorum")})
+		return s.summing([]format.Text{format.TextOf("any node may lose quorum: the ring cannot settle"), i.Fault.Text})
 	}
 
-	return facts.Headline{Reason: splitReason(s.Split), Detail: s.Split.Text}
+	if !s.Split.Transitive {
+		return facts.HeadlineOf("some nodes cannot reach each other, and the ring does not settle").So(s.Split.Text)
+	}
+
+	return facts.Headline{Reason: s.Split.Quorum(s.Split.Partitions[0]).Text(), Detail: s.Split.Text}
 }
 
 // exposedHeadline says which fault makes the next failure cost more.
@@ -221,7 +216,8 @@ func (s *situation) exposedHeadline() facts.Headline {
 }
 
 // lostDeviceHeadline says who has lost the quorum device, or whose path to it is failing.
-func lostDeviceHeadline(f *facts.Facts) facts.Headline {
+func (s *situation) lostDeviceHeadline() facts.Headline {
+	f := s.Facts
 	if next := &f.Standing; len(next.Present.NoDevice) > 0 {
 		return facts.HeadlineOf("%s", strings.Join(next.Prospect.Faults, ", and ")).
 			So(format.TextOf("in a split, a side without its vote may lose quorum"))
@@ -229,37 +225,6 @@ func lostDeviceHeadline(f *facts.Facts) facts.Headline {
 
 	return facts.HeadlineOf("%s packets on the way to the QDevice", facts.NamesWithVerb(f.Refs(lossyToDevice(f)), "loses", "lose")).
 		So(format.TextOf("in a split, its vote may come too late or not at all"))
-}
-
-// wholeAgo returns the time since t in whole seconds, at least one.
-func (s *situation) wholeAgo(t time.Time) string { return format.Whole(max(time.Second, s.Ago(t))) }
-
-// splitReason words an Outcome in a short sentence.
-func splitReason(o *checker.Outcome) format.Text {
-	switch {
-	case !o.Transitive:
-		return format.TextOf("some nodes cannot reach each other, and the ring does not settle")
-	case o.Happened:
-		return format.TextOf("the cluster has split")
-	}
-
-	var losers []checker.NodeRef
-	certain := true
-	for _, p := range o.Partitions {
-		if !p.Quorate && !p.Apart && p.Basis != checker.BasisUnknown {
-			losers = append(losers, p.Nodes...)
-			certain = certain && p.Certain
-		}
-	}
-
-	switch {
-	case len(losers) == 0:
-		return format.TextOf("the cluster is about to split")
-	case !certain:
-		return format.Textf("%s about to lose quorum", facts.NamesWithVerb(losers, "may be", "may be"))
-	}
-
-	return format.Textf("%s about to lose quorum", facts.NamesWithVerb(losers, "is", "are"))
 }
 
 // standaloneDetail says what the agent does without a cluster. On a host beside one, that is what the API shows of it.

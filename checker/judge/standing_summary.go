@@ -17,7 +17,7 @@ import (
 // sidesClauses says who has lost whom in a cut, and what becomes of this side. Its incident may be nil.
 func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	var clauses []format.Text
-	if facts.SideDecided(f) {
+	if f.Split.Decided() {
 		clauses = settledClauses(f)
 	} else {
 		clauses = warningClauses(f)
@@ -32,12 +32,15 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	}
 
 	clauses[0] = first
-	if fences := facts.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && facts.SideDecided(f) && f.Split.Partitions[0].Quorate {
+	if fences := facts.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && f.Split.Decided() && f.Split.Partitions[0].Quorate {
 		fenced := describe.FenceClauses(f, fences)
 		clauses = slices.Concat(fenced[:1], clauses[1:], fenced[1:])
 	}
-	if own := f.Split.Partitions[0]; own.Quorate {
+	switch own := f.Split.Partitions[0]; {
+	case own.Quorate:
 		return withPossibleFence(f, own.Nodes, clauses)
+	case own.Basis == checker.BasisPredicted: // The consequence comes before its cause.
+		clauses[0], clauses[1] = clauses[1], clauses[0]
 	}
 
 	return clauses
@@ -58,7 +61,7 @@ func withPossibleFence(f *facts.Facts, ring []checker.NodeRef, clauses []format.
 		return clauses
 	}
 
-	return append(clauses, format.Textf("%s even so: their link is too bad for HA", whatif.MayBeFenced(armed, len(f.Nodes))))
+	return append(clauses, format.Textf("%s even so: their link is too unreliable for HA", whatif.MayBeFenced(armed, len(f.Nodes))))
 }
 
 // liesInLostNode reports whether this side keeps quorum, and knows that the fault lies in a node that it has lost.
@@ -96,27 +99,26 @@ func warningClauses(f *facts.Facts) []format.Text {
 	own := o.Partitions[0]
 	here, far := facts.GroupOf(f, own.Nodes), facts.GroupOf(f, nodesOf(o.Partitions[1:], anyPartition))
 
-	contact := format.Textf("%s lost contact with %s%s", here, facts.GroupNameAfter(far, f, here), describe.WhichRuns(f, far))
+	contact := format.Textf("%s lost contact with %s%s", here, facts.SubjectAfter(far, f, here).Name, describe.WhichRuns(f, far))
 	if len(far.Nodes) == 1 && len(here.Nodes) > 1 || own.Quorate && !here.Single() && len(far.Nodes) < len(here.Nodes) {
 		contact = describe.Absence(f, far)
 	}
 
-	when := ""
-	if left := o.MembershipIn.Duration(); left >= time.Second && !hasDeadline(f, own.Nodes) {
-		when = " in " + format.Whole(left)
+	fate := checker.Statement{Who: here.Subject(), Verb: checker.LosesQuorum, Hedge: checker.ProbablyIf(!own.Certain), Coming: true}
+	if o.MembershipIn.Duration() >= time.Second && !hasDeadline(f, own.Nodes) {
+		fate.In = &checker.Until{Earliest: o.MembershipIn, Likely: o.MembershipIn, Latest: o.MembershipIn}
 	}
 
-	will := "will" + checker.HedgeWord(!own.Certain)
 	switch {
 	case own.Basis == checker.BasisUnknown:
-		return []format.Text{contact, format.Textf("the QDevice decides%s who keeps quorum", when)}
+		return []format.Text{contact, format.TextOf("the QDevice decides who keeps quorum")}
 	case own.Quorate:
-		return []format.Text{contact, format.Textf("%s %s keep quorum", facts.GroupNameAfter(here, f, far), will)}
+		fate.Who, fate.Verb, fate.In = facts.SubjectAfter(here, f, far), checker.KeepsQuorum, nil
 	case len(o.Keeps)+len(o.Undecided) == 0:
-		return []format.Text{contact, format.Textf("both sides will probably lose quorum%s", when)}
+		fate.Who, fate.Hedge = checker.Subject{Name: "both sides", Plural: true}, checker.Probably
 	}
 
-	return []format.Text{contact, format.Textf("%s %s lose quorum%s", here, will, when)}
+	return []format.Text{contact, fate.Text()}
 }
 
 // settledClauses says what has become of this side, and what is known of the others.
@@ -134,7 +136,7 @@ func settledClauses(f *facts.Facts) []format.Text {
 	// The quorum device votes for each node by itself, so it can leave out a member of this ring.
 	for _, p := range o.Partitions[1:] {
 		if !p.Apart {
-			clauses = append(clauses, format.Textf("%s %s", checker.ListNodes(p.Nodes), o.Verb(p)))
+			clauses = append(clauses, o.Quorum(p).Text())
 		}
 	}
 
@@ -143,11 +145,22 @@ func settledClauses(f *facts.Facts) []format.Text {
 
 // runsClause says that this side has quorum, after a clause that names the nodes that it has lost. If none does, lost is empty.
 func runsClause(f *facts.Facts, here, lost checker.NodeGroup) format.Text {
-	if here.Counted() && len(lost.Nodes) == 0 {
-		return format.Textf("the %s on this side keep running", here)
+	who := facts.SubjectAfter(here, f, lost)
+	if len(lost.Nodes) == 0 {
+		who = thisSide(here)
 	}
 
-	return format.Textf("%s %s running", facts.GroupNameAfter(here, f, lost), here.Verb("keeps", "keep"))
+	return checker.Statement{Who: who, Verb: checker.KeepsRunning}.Text()
+}
+
+// thisSide names the nodes of this side where no others have been named.
+func thisSide(here checker.NodeGroup) checker.Subject {
+	who := here.Subject()
+	if here.Counted() {
+		who.Name = "the " + who.Name + " on this side"
+	}
+
+	return who
 }
 
 // departureClauses says what has become of this ring since Corosync has stopped on other nodes.
@@ -173,7 +186,7 @@ func departureClauses(f *facts.Facts, i *checker.Incident, open incident.Open) [
 	}
 
 	for _, p := range parts[1:] {
-		clauses = append(clauses, format.Textf("%s %s", checker.ListNodes(p.Nodes), (&checker.Outcome{Happened: true}).Verb(p)))
+		clauses = append(clauses, (&checker.Outcome{Happened: true}).Quorum(p).Text())
 	}
 
 	return clauses
@@ -189,7 +202,7 @@ func lostSideClause(f *facts.Facts, far []checker.Partition) format.Text {
 	case len(far) == 0:
 		return format.Text{}
 	case len(rivals.Nodes) > 0 && heard:
-		return format.Textf("split brain: %s %s quorum, too", rivals, rivals.Verb("has", "have"))
+		return format.Textf("split brain: %s, too", checker.Statement{Who: rivals.Subject(), Verb: checker.KeepsQuorum})
 	case describe.AllRun(f, rivals.Nodes):
 		return format.Textf("%s, probably with a quorum of %s own", describe.Silence(f, rivals), rivals.Verb("its", "their"))
 	case len(rivals.Nodes) > 0:
@@ -201,33 +214,19 @@ func lostSideClause(f *facts.Facts, far []checker.Partition) format.Text {
 
 // stoppedClause says that this side has no quorum, and when its armed nodes reset.
 func stoppedClause(f *facts.Facts, here checker.NodeGroup) format.Text {
-	has := here.Verb("has", "have")
+	stopped := checker.Statement{Who: thisSide(here), Verb: checker.LosesQuorum}
+
 	armed, in := facts.CountdownsAmong(f, here.Nodes)
-
-	fenced := "will be fenced within about a minute"
-	switch {
-	case hasDeadline(f, here.Nodes):
-		fenced = "will soon be fenced"
-	case in == nil:
-	case in.Imminent():
-		fenced = "will be fenced any moment"
-	default:
-		fenced = "will be fenced in " + in.String()
-	}
-
-	who := here.String()
-	if here.Counted() {
-		who = "the " + who + " on this side"
-	}
+	fence := checker.Fence(checker.SubjectOf(armed), in, hasDeadline(f, here.Nodes))
 
 	switch len(armed) {
 	case 0:
-		return format.Textf("%s %s no quorum", who, has)
+		return stopped.Text()
 	case len(here.Nodes):
-		return format.Textf("%s %s no quorum and %s", who, has, fenced)
+		fence.Who = stopped.Who
 	}
 
-	return format.Textf("%s %s no quorum, and %s %s", who, has, checker.ListNodes(armed), fenced)
+	return stopped.And(fence)
 }
 
 // hasDeadline reports whether the instruction has a deadline for one of these nodes. The headline then has no other time.
@@ -243,7 +242,7 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 	running := facts.GroupOf(f, nodesOf(far, isQuorate))
 	undecided := facts.GroupOf(f, nodesOf(far, func(p checker.Partition) bool { return p.Basis == checker.BasisUnknown }))
 	others := facts.GroupOf(f, nodesOf(far, anyPartition))
-	hedge := checker.HedgeWord(len(nodesOf(far, isObserved)) < len(others.Nodes))
+	hedge := checker.ProbablyIf(len(nodesOf(far, isObserved)) < len(others.Nodes))
 
 	switch fences := facts.FencesOf(f, others.Nodes); {
 	case len(far) == 0:
@@ -251,10 +250,10 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 	case len(running.Nodes)+len(undecided.Nodes) > 0 && fences != nil: // Their votes would suffice, but they have gone down.
 		return describe.FenceClauses(f, fences)[0]
 	case len(running.Nodes) > 0:
-		return format.Textf("%s%s %s running", facts.GroupNameAfter(running, f, here), hedge, running.Verb("keeps", "keep"))
+		return checker.Statement{Who: facts.SubjectAfter(running, f, here), Verb: checker.KeepsRunning, Hedge: hedge}.Text()
 	case len(undecided.Nodes) > 0:
-		return format.Textf("%s may keep running", facts.GroupNameAfter(undecided, f, here))
+		return checker.Statement{Who: facts.SubjectAfter(undecided, f, here), Verb: checker.KeepsRunning, Hedge: checker.Possibly}.Text()
 	}
 
-	return format.Textf("%s%s %s no quorum either", facts.GroupNameAfter(others, f, here), hedge, others.Verb("has", "have"))
+	return format.Textf("%s either", checker.Statement{Who: facts.SubjectAfter(others, f, here), Verb: checker.LosesQuorum, Hedge: hedge})
 }

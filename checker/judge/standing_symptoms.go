@@ -8,11 +8,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// situation are what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
+// situation is what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
 type situation struct {
 	*facts.Facts
 	report *checker.Report
@@ -180,4 +181,81 @@ func lossyToDevice(f *facts.Facts) []uint32 {
 	}
 
 	return slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return f.Device.Node(id).Path != checker.PathDegraded })
+}
+
+// faultRemains reports whether a fault goes on that makes no failure cost more. A dead or lossy link may have no
+// incident yet, and the headline names every link that the next failures count as down or failing.
+func (s *situation) faultRemains() bool {
+	links := s.Standing.Present
+
+	return s.lasting != nil || len(links.Down)+len(links.Failing) > 0 || s.lossWithoutIncident() != nil
+}
+
+// lossWithoutIncident returns a warning about a lossy path that belongs to no incident, or nil.
+func (s *situation) lossWithoutIncident() *checker.Finding {
+	for k := range s.report.Findings {
+		if x := &s.report.Findings[k]; x.Code == checker.CodePathLoss && x.Severity >= checker.Warning && x.Incident == "" {
+			return x
+		}
+	}
+
+	return nil
+}
+
+// hasSides reports whether a cut divides the cluster into sides whose nodes reach each other.
+func hasSides(f *facts.Facts) bool {
+	return f.Split != nil && f.Split.Transitive && len(f.Split.Partitions) > 1
+}
+
+// onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
+func (s *situation) onlyWaits() bool {
+	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
+		return false
+	}
+	if s.unsafe == "" || s.Danger.Has(outage.BadLastLink) {
+		return false
+	}
+	if s.Danger.Repaired {
+		return true
+	}
+
+	// This node may have seen the cut only in the bulletins of others.
+	i := cmp.Or(s.dividing, s.departure, s.first)
+
+	return i != nil && i.Instruction.Action == incident.ActionAwaitRing && !slices.ContainsFunc(s.report.Incidents, s.stillDivides)
+}
+
+// stillDivides reports whether an incident keeps nodes apart, or keeps them from voting, and asks for a repair.
+func (s *situation) stillDivides(i checker.Incident) bool {
+	costly := describe.Divides(s.Facts, &i) || len(i.Lost) > 0 || i.NoQuorum
+
+	return costly && !i.Traits().Condition && incident.AsksForWork(i.Instruction)
+}
+
+// resetsWithoutCut reports whether this node is about to reset, and neither a cut nor its repair says more.
+func (s *situation) resetsWithoutCut() bool {
+	if s.own == nil {
+		return false
+	}
+
+	return !facts.CutExplains(s.own) || !hasSides(s.Facts) && s.departure == nil && !s.onlyWaits()
+}
+
+// ofCountdown returns the incident that explains the first reset, or nil.
+func (s *situation) ofCountdown() *checker.Incident {
+	return incident.Open(s.report.Incidents).Explaining(s.NodeID(s.counting.Name))
+}
+
+// tolerated returns the fault that goes on without an incident because Corosync tolerates it, or nil.
+func (s *situation) tolerated() *checker.Incident {
+	if s.lasting == nil || !s.lasting.Tolerated {
+		return nil
+	}
+
+	return s.lasting
+}
+
+// firstOrLapse returns the most urgent fault, or else missing protection that asks for a step, or nil.
+func (s *situation) firstOrLapse() *checker.Incident {
+	return cmp.Or(s.first, s.tolerated(), s.incidentWith(func(i checker.Incident) bool { return i.Traits().Lapse && incident.Pressing(i.Instruction) }))
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,11 +15,12 @@ import (
 func TestRepairedFaultUnderRisk(t *testing.T) {
 	repaired := checker.Incident{Key: "3", Severity: checker.Warning, Instruction: incident.Instruction{Action: incident.ActionFindCause}}
 
-	for diagnosis, want := range map[checker.Diagnosis]incident.Action{checker.DiagnosisEnded: incident.ActionFindCause, checker.DiagnosisExposed: "", checker.DiagnosisForming: ""} {
+	for name, want := range map[checker.Diagnosis]bool{checker.DiagnosisEnded: true, checker.DiagnosisExposed: false, checker.DiagnosisForming: false} {
 		found := situation{Facts: &facts.Facts{}}
+		d := &diagnoses[slices.IndexFunc(diagnoses, func(d diagnosis) bool { return d.name == name })]
 
-		if got := found.instruction(diagnosis, &repaired).Action; got != want {
-			t.Errorf("%s: the instruction is %q, want %q", diagnosis, got, want)
+		if got := found.instruction(d, &repaired).Action; (got == incident.ActionFindCause) != want {
+			t.Errorf("%s: the instruction is %q", name, got)
 		}
 	}
 }
@@ -28,7 +30,7 @@ func TestLastSeconds(t *testing.T) {
 	for left, want := range map[time.Duration]string{
 		5 * time.Second:        "pve2 will be fenced in 5 s,",
 		300 * time.Millisecond: "pve2 will be fenced any moment,",
-		-time.Second:           "pve2 has probably been fenced by now,",
+		-time.Second:           "pve2 was probably fenced,",
 	} {
 		n := checker.HANode{Reset: &checker.Until{Earliest: checker.Seconds(left), Likely: checker.Seconds(left), Latest: checker.Seconds(left)}}
 		n.Name = "pve2"

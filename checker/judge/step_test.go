@@ -52,7 +52,7 @@ func TestWouldSplit(t *testing.T) {
 	s.cutSite()
 	s.run(3 * time.Second)
 	o := s.last.Outcome
-	want := "if this lasts: a1, a2 and a3 keep quorum with 3 of 5 votes; b1 and b2 lose quorum (2 of 5, 3 needed)"
+	want := "if this lasts: a1, a2 and a3 will keep quorum with 3 of 5 votes; b1 and b2 will lose quorum (2 of 5, 3 needed)"
 	if o == nil || o.Happened || o.Text.String() != want {
 		t.Fatalf("got %+v, want %q", o, want)
 	}
@@ -130,7 +130,7 @@ func TestIsolated(t *testing.T) {
 	if roots > 0 || len(s.last.Incidents) != 1 {
 		t.Errorf("%d findings without an incident, want one incident\n%s", roots, s.log())
 	}
-	want := "if this lasts: a1 loses quorum (1 of 5, 3 needed); a2, a3, b1 and b2 will probably keep quorum with 4 of 5 votes"
+	want := "if this lasts: a1 will lose quorum (1 of 5, 3 needed); a2, a3, b1 and b2 will probably keep quorum with 4 of 5 votes"
 	if o := s.last.Outcome; o == nil || o.Text.String() != want {
 		t.Errorf("outcome %+v, want %q", o, want)
 	}

@@ -180,7 +180,7 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 		return lasts || apart || !restless
 	case onLastLink: // Its page has announced the fences, and its step stays the same.
 		return false
-	case t.Kind == Countdown && in.Now.Sub(o.divided) < policy.RenewsWithin && o.divided.Before(in.Now): // The ring is whole again.
+	case t.Kind == Countdown && o.justRejoined(in.Now, t.Node): // It is about to renew its watchdog.
 		return false
 	case t.Kind == Countdown: // Each cut lets a watchdog count down for a moment.
 		return lasts || t.Near && apart
@@ -193,6 +193,13 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 	}
 
 	return t.Kind == NoQuorum && lasts
+}
+
+// justRejoined reports whether the ring has just become whole again, and a node was outside of it or without quorum.
+func (o *Outage) justRejoined(now time.Time, node uint32) bool {
+	concerns := func(t Threat) bool { return t.Kind == NoQuorum || t.Kind == Lost && t.Node == node }
+
+	return o.divided.Before(now) && now.Sub(o.divided) < policy.RenewsWithin && slices.ContainsFunc(o.division, concerns)
 }
 
 // followFences collects the fences. They are news, and so is the restart of their guests.

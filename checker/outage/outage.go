@@ -53,7 +53,10 @@ type Outage struct {
 
 	raised  time.Time // when the newest alarm began
 	divided time.Time // when members or quorum were last lost
-	calm    bool      // neither threats nor guests keep it open
+
+	// division has the threats of that moment.
+	division []Threat
+	calm     bool // neither threats nor guests keep it open
 
 	history
 }
@@ -142,7 +145,7 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 		o.Last = in.Now
 	}
 	if d.Has(Lost) || d.Has(NoQuorum) {
-		o.divided = in.Now
+		o.divided, o.division = in.Now, d.Threats
 	}
 	alarms = alarms.Step(in.Now, o.raised)
 

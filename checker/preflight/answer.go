@@ -6,7 +6,6 @@ package preflight
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -68,6 +67,15 @@ type Answer struct {
 	// Idle says that no member runs a guest or can be fenced, as before the last step of the shutdown of the whole cluster.
 	Idle bool `json:"-"`
 
+	// All makes the text whole: it then has every guest, and the commands although something else comes first.
+	All bool `json:"-"`
+
+	// withheld is true if no guest may migrate now.
+	withheld bool
+
+	// names has those of the guests, by their ids.
+	names map[string]string
+
 	// HAVersion is that of pve-ha-manager on the node that answers, which the Steps fit. It is empty if that is unknown.
 	HAVersion string `json:"ha_version,omitempty"`
 }
@@ -108,88 +116,6 @@ func (a *Answer) Obstacle() string {
 	}
 
 	return a.Reason
-}
-
-// Write prints the answer for people, in at most 20 lines besides its Commands.
-func (a *Answer) Write(w io.Writer) error {
-	var b strings.Builder
-	line := func(layout string, args ...any) {
-		text := format.Plain(fmt.Sprintf(layout, args...))
-		b.WriteString(strings.ReplaceAll(text, "\n", " ") + "\n")
-	}
-
-	line("%s  %s", []string{"YES", "YES, BUT", "NO", "UNKNOWN"}[a.Verdict], a.Headline)
-	line("%s", a.Reason)
-
-	checks := a.Checks
-	if len(a.Steps) > 0 {
-		checks = nil
-		for _, text := range stepLines(a.Steps) {
-			line("%s", text)
-		}
-	}
-
-	if len(checks) > 0 {
-		line("")
-	}
-	for _, c := range checks {
-		line("  %-2s  %-7s  %s", c.Mark.Symbol(), c.Topic, c.Text)
-	}
-
-	advice := a.advice()
-	if len(advice) > 0 {
-		line("")
-	}
-	for _, text := range advice {
-		line("%s", text)
-	}
-
-	_, err := io.WriteString(w, b.String())
-
-	return err
-}
-
-// advice returns the lines below the checks, in the order in which to follow them.
-func (a *Answer) advice() (lines []string) {
-	add := func(layout, value string) {
-		if value != "" {
-			lines = append(lines, fmt.Sprintf(layout, value))
-		}
-	}
-
-	if len(a.MustHold) > 0 {
-		add("%s", a.Dependence())
-	}
-	add("Repair first: %s. Then ask again.", a.Repair)
-	add("%s", a.Staying())
-	add("First, and then ask again: %s", a.First)
-	for _, c := range a.Commands {
-		lines = append(lines, c.Label()+": "+c.Command)
-	}
-	add("Next: %s", a.Next)
-	add("Afterwards: %s", a.Afterwards)
-	add("Incident: %s", a.Page)
-
-	return lines
-}
-
-// Staying says what becomes of the guests that no command moves; "" if there are none. Scripts look for its first word.
-func (a *Answer) Staying() string {
-	if len(a.Stays) == 0 {
-		return ""
-	}
-
-	text := "Stays: " + format.Few(a.Stays) + ". "
-	unsure := slices.DeleteFunc(slices.Clone(a.Stays), func(id string) bool { return slices.Contains(a.ShutDown, id) })
-
-	switch it := format.Plural(len(a.Stays), "It", "They"); {
-	case len(unsure) == 0:
-		return text + it + " will be shut down."
-	case len(a.ShutDown) == 0:
-		return text + it + " may not get to another node."
-	}
-
-	return text + format.Few(a.ShutDown) + " will be shut down, and " + format.Few(unsure) + " may not get to another node."
 }
 
 // sentence ends a clause with a period, and begins it with a capital if it begins with an article.

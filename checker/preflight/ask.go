@@ -31,14 +31,9 @@ func (s *State) Ask(q Question) (*Answer, error) {
 		a.Page = view.LinkBelow(cmp.Or(s.report.Page, s.Agent), view.IncidentLink(i.Key, i.Since))
 	}
 
-	marks := `"!"`
-	if slices.ContainsFunc(a.Checks, func(c Check) bool { return c.Mark == Unseen && s.isCondition(c) }) {
-		marks = `"!" or "?"`
-	}
-
 	a.Headline = []string{
 		"You can " + words + ".",
-		"You can " + words + ", if you accept what is marked with " + marks + ".",
+		s.conditionalHeadline(a, words),
 		"Do not " + words + ".",
 		"It is unknown whether you can " + words + ".",
 	}[a.Verdict]
@@ -47,6 +42,32 @@ func (s *State) Ask(q Question) (*Answer, error) {
 	}
 
 	return a, nil
+}
+
+// guestTopics are those of the checks that the commands of an answer take care of, or that are about their migrations.
+var guestTopics = []string{"guests", "reboot", "migrate", "replica", topicUnknown}
+
+// conditionalHeadline names the most important condition of a yes. words are those of the action.
+func (s *State) conditionalHeadline(a *Answer, words string) string {
+	refusal := slices.IndexFunc(a.Checks, func(c Check) bool { return c.Topic == "migrate" && a.withheld })
+	risk := slices.IndexFunc(a.Checks, func(c Check) bool { return s.isCondition(c) && !slices.Contains(guestTopics, c.Topic) })
+
+	switch {
+	case a.Repair != "":
+		return "The cluster has a fault. Repair it before you " + words + "."
+	case risk >= 0:
+		return "It is risky to " + words + " now. " + a.Checks[risk].Text
+	case refusal >= 0:
+		return "The guests cannot migrate now, so wait before you " + words + ". " + a.Checks[refusal].Text
+	case len(a.ShutDown) > 0:
+		return format.Count(len(a.ShutDown), "guest") + " will be shut down if you " + words + "."
+	case a.First != "":
+		return "Prepare the migrations before you " + words + "."
+	case a.Next != "" || len(a.Commands) > 0:
+		return "Move the guests before you " + words + "."
+	}
+
+	return "It is risky to " + words + " now. " + a.Obstacle()
 }
 
 // explainObstacle adds the evidence for a cluster that is not safe.
@@ -123,7 +144,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 
 	departure := s.departure(a.Guests)
 	if a.Checks = append(a.Checks, departure.checks...); slices.ContainsFunc(a.Checks, s.isCondition) {
-		a.Verdict = Conditional
+		a.Verdict, a.Repair = Conditional, faultNames(s.faults(action))
 	}
 
 	for _, f := range meanwhile {

@@ -193,12 +193,12 @@ func (s *State) checkDeviceHost(action whatif.Action) Check {
 
 func (s *State) checkMargin() Check {
 	m := &s.report.Margin
-	waited := fmt.Sprintf("In the last 10 min the token was away for up to %s, and its timeout is %s (margin %s).",
+	waited := fmt.Sprintf("In the last 10 min Corosync waited up to %s for its token, and the timeout is %s (margin %s).",
 		format.Time(m.WorstGap.Duration()), format.Time(s.report.Timeouts.Token.Duration()), format.Margin(m.TenMin))
 
 	switch {
 	case !m.Known:
-		return Check{"margin", Condition, "It is not known yet how long the token stays away."}
+		return Check{"margin", Condition, "It is not known yet how long Corosync waits for its token."}
 	case m.TenMin < lowMargin && m.Now >= lowMargin && s.justRecovered():
 		return Check{"margin", Note, waited + " A fault was repaired in that time."}
 	case m.TenMin < lowMargin:

@@ -42,8 +42,8 @@ func maintenance(change, node string) string {
 func inTurn(commands ...[]string) string { return strings.Join(slices.Concat(commands...), " && ") }
 
 // commands returns the command that empties the stopping nodes of HA's guests, so that they can shut down, and the one
-// that undoes it. Either is "" if there is nothing to do.
-func (s *State) commands(action whatif.Action, all prospects) (next, afterwards string) {
+// that undoes it. Either is "" if there is nothing to do. moves are the migrations that have commands of their own.
+func (s *State) commands(action whatif.Action, all prospects, moves []placement.Move) (next, afterwards string) {
 	stopping := s.stoppingMembers(action)
 
 	c := s.placement()
@@ -78,7 +78,15 @@ func (s *State) commands(action whatif.Action, all prospects) (next, afterwards 
 		}
 	}
 
-	remedies, restarts := remediesOf(all)
+	moved := func(id string) bool {
+		return slices.ContainsFunc(moves, func(m placement.Move) bool { return m.ID == id })
+	}
+	remedies, restarts := remediesOf(all.where(func(p placement.Prospect) bool { return !moved(p.ID) }))
+	for _, m := range moves {
+		if m.Managed && m.With == "" { // HA brings back only the guests that maintenance has moved.
+			restarts = append(restarts, haManager("migrate", m.ID, m.Node))
+		}
+	}
 	if len(restarts) > 0 {
 		disable = append(disable, awaitOnline)
 	}

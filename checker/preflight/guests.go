@@ -198,9 +198,9 @@ func (s *State) checkReboot(all prospects, stopping []string) Check {
 	case len(stalled) > 0:
 		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v. Repair HA first: see 'quorumwatch status'.", stalled)}
 	case len(blocking) > 0:
-		return Check{"reboot", Condition, fmt.Sprintf("A shutdown would wait for ever for %v (%s). Run the next command first.", blocking, cause)}
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown would wait for ever for %v (%s). The command after Next prevents that.", blocking, cause)}
 	case len(unsure) > len(moving):
-		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v (%s). Run the next command first.", unsure, cause)}
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v (%s). The command after Next prevents that.", unsure, cause)}
 	case len(moving) > 0:
 		return Check{"reboot", Condition, fmt.Sprintf("HA is moving %v. Wait for that, or the shutdown may hang.", moving)}
 	case len(stopped) > 0:

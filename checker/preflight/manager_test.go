@@ -206,7 +206,7 @@ func TestRecordedManager(t *testing.T) {
 				}
 			}
 			action, _, _ := s.Action(stop(c.Stop...)) // The question has been answered.
-			a.Next, a.Afterwards = s.commands(action, a.Guests)
+			a.Next, a.Afterwards = s.commands(action, a.Guests, nil)
 
 			if a.Next != "" || !c.Reboot.Ended {
 				followed++

@@ -67,7 +67,7 @@ func holdTo(t *testing.T, whole, partial *Answer, names string) (differs bool) {
 	known := commandsOf(whole.Next, whole.Afterwards)
 	for _, command := range commandsOf(partial.Next, partial.Afterwards) {
 		asked := strings.Contains(command, "node-maintenance") && (whole.Verdict == No || slices.Contains(known, strings.Replace(command, "enable", "disable", 1)))
-		if !slices.Contains(known, command) && !asked {
+		if !slices.Contains(known, command) && !asked && !bringsBack(partial, command) {
 			t.Errorf("only without the input, the answer proposes %q", command)
 		}
 	}
@@ -81,6 +81,16 @@ func holdTo(t *testing.T, whole, partial *Answer, names string) (differs bool) {
 	}
 
 	return differs
+}
+
+// bringsBack reports whether a command undoes one of the migrations that an answer prints, as the end of maintenance would.
+func bringsBack(a *Answer, command string) bool {
+	guest := command[:strings.LastIndex(command, " ")+1]
+	moves := func(c NodeCommand) bool {
+		return c.Node == "" && (command == awaitOnline || strings.Contains(c.Command, guest))
+	}
+
+	return (command == awaitOnline || strings.HasPrefix(command, "ha-manager migrate ")) && slices.ContainsFunc(a.Commands, moves)
 }
 
 // refusing is a root directory in which the files that match a pattern cannot be read.
@@ -227,7 +237,7 @@ var reportInputs = []struct {
 	{"a current report", func(r *checker.Report) { r.At = now.Add(-time.Minute) }, "report is .* old"},
 	{"its age", func(r *checker.Report) { r.At = now.Add(time.Minute) }, "age is unknown"},
 	{"the members", func(r *checker.Report) { r.Standing.Present = nil }, "state of the cluster is unknown"},
-	{"the margin", func(r *checker.Report) { r.Margin = checker.Margin{} }, "not known yet how long the token stays away"},
+	{"the margin", func(r *checker.Report) { r.Margin = checker.Margin{} }, "not known yet how long Corosync waits"},
 	{"the paths between other nodes", losePaths, "not measured|nobody measures|unknown"},
 	{"the device's votes", loseDevice, "QDevice is unknown"},
 	{"the site of a node", func(r *checker.Report) { r.Cluster.Nodes[1].Site = "" }, "site of a2 is unknown"},

@@ -43,7 +43,7 @@ func Kinds() []Kind {
 			Name:       "stop",
 			Summary:    "Ask whether these nodes may stop now, all at once",
 			Example:    "pve3 --wait 15m",
-			Heading:    "Stop a node",
+			Heading:    "Reboot or stop a node",
 			StopsNodes: true,
 			Offers:     offerNodes,
 			parts:      []part{{key: "stop", word: "NODE", list: func(q *Question) *[]string { return &q.Nodes }}},

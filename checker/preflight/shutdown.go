@@ -85,6 +85,10 @@ func (s *State) shutdownSteps(action whatif.Action) []Step {
 func stepLines(steps []Step) []string {
 	const maxWithGap = 10
 
+	if len(steps) == 0 {
+		return nil
+	}
+
 	var lines []string
 	if len(steps) <= maxWithGap {
 		lines = append(lines, "")

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
@@ -108,6 +107,10 @@ func (s *State) propose(a *Answer, action whatif.Action, d departure) {
 	all := prospects(a.Guests)
 	withheld := d.withheld || len(s.onForeignStorage(all)) > 0
 
+	if c := s.placement(); c != nil {
+		a.names = c.Names()
+	}
+
 	var byHand []placement.Move
 	for _, p := range all {
 		switch {
@@ -122,14 +125,38 @@ func (s *State) propose(a *Answer, action whatif.Action, d departure) {
 		}
 	}
 
-	if len(a.ShutDown) > 0 {
-		a.Reason += " " + format.Few(a.ShutDown) + " will be shut down."
-	}
-	if withheld {
+	if a.withheld = d.withheld; withheld {
 		a.Next, a.Afterwards = s.withNoout("", "")
 		return
 	}
 
-	a.First, a.Commands = d.first, MigrationCommands(byHand, 0)
-	a.Next, a.Afterwards = s.withNoout(s.commands(action, all))
+	moves, planned := s.planOfSite(action, all)
+	if !planned {
+		moves = byHand
+	}
+
+	a.First, a.Commands = d.first, MigrationCommands(moves, 0)
+	a.Next, a.Afterwards = s.withNoout(s.commands(action, all, moves))
+}
+
+// planOfSite returns the migrations with which `preflight migrate` would empty a site, so that both print the same
+// commands. planned is false if they leave a guest behind that maintenance would move.
+func (s *State) planOfSite(action whatif.Action, all prospects) (moves []placement.Move, planned bool) {
+	c := s.placement()
+	if c == nil || action.Site == "" {
+		return nil, false
+	}
+
+	request := placement.Request{From: s.stoppingMembers(action), To: all.traffic().To}
+	for _, p := range all.where(arrives) {
+		request.Guests = append(request.Guests, p.ID)
+	}
+	if len(request.Guests) == 0 {
+		return nil, false
+	}
+
+	moves = c.Migrate(request).Moves
+	fails := func(m placement.Move) bool { return m.To == "" }
+
+	return moves, len(moves) == len(request.Guests) && !slices.ContainsFunc(moves, fails)
 }

@@ -23,11 +23,11 @@ var nameFields = map[string]Kind{
 	"Node.Addresses": Server, "Device.Host": Server, "Target.Address": Server,
 	"Node.Site": Site, "Site.Name": Site, "Target.Sites": Site,
 	"Cluster.Name": Cluster,
-	"Reset.Names":  Guest, "Restart.Guest": Guest, "ResetCost.Names": Guest,
+	"Reset.Names":  Guest, "Restart.Guest": Guest, "ResetCost.Names": Guest, "Demand.Name": Guest,
 	"Uplink.Name": Switch, "Port.SwitchName": Switch, "Port.Switch": Switch, "Bond.Partner": Switch,
 	"Interface.Name": Port, "Interface.Below": Port, "Interface.Also": Port, "Port.Name": Port, "Bond.Name": Port,
 	"Bond.Members": Port, "Bond.Down": Port, "Bond.Outside": Port, "PortFault.Port": Port, "PortFault.Bond": Port,
-	"Queue.Port": Port, "Route.Interface": Port, "Peer.Interface": Port,
+	"Queue.Port": Port, "LinkPort.Name": Port, "Cabling.LinkPorts": Port, "Route.Interface": Port, "Peer.Interface": Port,
 }
 
 // fixedFields are fields of the type string that have fixed words. A field whose type has a name of its own has them, too.

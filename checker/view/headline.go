@@ -48,13 +48,13 @@ func (h Headline) TitleLines() []string {
 
 	lines := []string{sentencesAbout(h.report, h.Word, h.summary[0])}
 	for _, clause := range h.summary[1:] {
-		lines = append(lines, sentenceAbout(h.report, clause))
+		lines = append(lines, SentenceAbout(h.report, clause))
 	}
 
 	return withoutEmpty(lines)
 }
 
-// Detail returns the instruction, the details and the missing protection as sentences. Steps, Notes and Lapses have them as lines.
+// Detail returns the instruction, the details and the missing protection as sentences. Todo, Risk and Lapses have them apart.
 func (h Headline) Detail() string {
 	clauses := append([]string{h.instruction}, h.details...)
 	for _, l := range h.lapses {
@@ -64,24 +64,16 @@ func (h Headline) Detail() string {
 	return sentencesAbout(h.report, clauses...)
 }
 
-// Steps returns a line for each action of the instruction. Several have numbers.
-func (h Headline) Steps() []string {
-	steps, _ := checker.InstructionLines(h.action, h.instruction)
+// Todo returns the instruction in steps.
+func (h Headline) Todo() checker.Wording { return checker.WordingOf(h.action, h.instruction) }
 
-	return withoutEmpty(sentences(steps))
-}
-
-// Notes returns a line for each note on the steps, and one for the details.
-func (h Headline) Notes() []string {
-	_, notes := checker.InstructionLines(h.action, h.instruction)
-
-	return withoutEmpty(append(sentences(notes), sentencesAbout(h.report, h.details...)))
-}
+// Risk returns the details as sentences, or "".
+func (h Headline) Risk() string { return sentencesAbout(h.report, h.details...) }
 
 // Lapses returns a line for each missing protection that Title does not name, with what to do about it.
 func (h Headline) Lapses() (lines []string) {
 	for _, l := range h.lapses {
-		lines = append(lines, strings.TrimSpace(sentenceAbout(h.report, l.text)+" "+Sentence(l.advice)))
+		lines = append(lines, strings.TrimSpace(SentenceAbout(h.report, l.text)+" "+Sentence(l.advice)))
 	}
 
 	return lines
@@ -98,6 +90,9 @@ func (h Headline) Brief() (state checker.Safety, why string) {
 	fault := ""
 	if len(h.problems) > 0 {
 		fault = h.problems[0].Fault
+	}
+	if len(h.problems) > 0 && h.problems[0].Incident != nil && !h.problems[0].isLapse() { // A safe headline names it.
+		fault = ""
 	}
 
 	switch r := h.report; {

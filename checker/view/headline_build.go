@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -83,62 +82,26 @@ func stateHeadline(r *checker.Report, problems []problem) Headline {
 		h.action, h.instruction = s.Instruction, s.Advice.String()
 	}
 
-	if len(problems) == 0 || problems[0].Incident == nil {
-		return h
-	}
-
-	// Under Safe, a step needs its subject. What the cluster survives then comes last.
-	first := problems[0]
-	if s.Diagnosis == checker.DiagnosisSafe && incident.Pressing(first.Instruction) {
-		h.reason, h.action, h.instruction = first.Fault, first.Instruction, first.Advice
-		h.details = []string{s.Headline.String(), s.Detail.String()}
-	}
-	if first.Incident.Tolerated && (s.State == checker.Safe || s.Diagnosis == checker.DiagnosisEased) {
-		h.details = slices.Insert(h.details, 0, "the fault has not ended: repair it this week")
-	}
-
 	return h
 }
 
-// details returns what a headline says after its instruction.
+// details returns what a headline says after its instruction. In a safe cluster, that includes what needs attention.
 func details(r *checker.Report, s *checker.ClusterStatus, problems []problem) []string {
 	detail := s.Detail.String()
-	switch {
-	case len(s.Summary) == 0:
-	case s.Instruction.Deadline != nil: // The summary has said who runs, and the instruction who will be fenced.
-		return nil
-	default:
-		return []string{comingResets(r.Outcome)}
+	if s.Diagnosis != checker.DiagnosisSafe {
+		return []string{detail}
 	}
 
-	switch s.Diagnosis {
-	case checker.DiagnosisUnsettled, checker.DiagnosisSplit, checker.DiagnosisCutComing:
-		return []string{cmp.Or(newCut(r).consequence(), detail)}
-	case checker.DiagnosisNoQuorum:
-		return []string{votesText(&r.Quorum)}
-	case checker.DiagnosisSafe:
-		return safeDetails(r, problems, detail)
-	case checker.DiagnosisForming, checker.DiagnosisLost, checker.DiagnosisPeerNoQuorum, checker.DiagnosisChanging:
-		if len(problems) > 0 && problems[0].Quiet == 0 && !incident.Pressing(s.Instruction) {
-			return []string{problems[0].Advice}
-		}
-	}
-
-	return []string{detail}
-}
-
-// safeDetails returns what needs attention in a safe cluster. faults describes those that the standing has allowed for.
-func safeDetails(r *checker.Report, problems []problem, faults string) []string {
 	nodes := len(r.Cluster.Nodes)
 	down, unknown := unreached(r)
 
 	switch n := len(problems); {
 	case n > 1:
-		return []string{faults, tally(problems) + " need attention"}
-	case n == 1:
+		return []string{detail, tally(problems) + " need attention"}
+	case n == 1 && problems[0].Incident == nil:
 		return []string{problems[0].Fault}
-	case faults != "":
-		return []string{faults}
+	case n == 1, detail != "":
+		return []string{detail}
 	case down+unknown > 0:
 		return []string{fmt.Sprintf("%d of %d nodes answer no probes", down+unknown, nodes)}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -37,6 +38,8 @@ type MapNode struct {
 	Mark   Mark
 	Fault  string // is what is wrong with the node as a whole, as a predicate; may be empty
 	Reset  string // predicts its reset; may be empty
+	Fenced string // says when it was fenced in the present outage; may be empty
+	Down   string // names its guests that have not run since; may be empty
 	Guests int    // is negative if unknown
 	Armed  bool
 	Ports  []Wire // connect the node to each link
@@ -175,6 +178,9 @@ func (s *linkStates) node(i int, siteUnheard bool) MapNode {
 		n.Armed = ha.Armed == checker.Yes
 		n.Reset = resetOf(ha)
 	}
+	if fence := lastFence(s.r, n.ID); fence != nil {
+		n.showFence(fence, s.r.At.Location())
+	}
 
 	return n
 }
@@ -207,18 +213,41 @@ func watchdogOf(r *checker.Report, name string) *checker.HANode {
 
 // resetOf predicts the reset of a node whose watchdog counts down.
 func resetOf(n *checker.HANode) string {
-	switch {
-	case n.Counting != checker.Yes:
+	if n.Counting != checker.Yes {
 		return ""
-	case n.Reset == nil:
-		return "fenced within a minute"
-	case n.Reset.Latest <= 0:
-		return "probably fenced"
-	case n.Silent:
-		return "fenced in " + n.Reset.String() + ", unless it is off"
 	}
 
-	return "fenced in " + n.Reset.String()
+	fence := n.Fence()
+	if fence.Who = (checker.Subject{}); n.Silent {
+		return fence.String() + ", unless it is off"
+	}
+
+	return fence.String()
+}
+
+// lastFence returns the newest fence of a node in the present outage, or nil.
+func lastFence(r *checker.Report, node uint32) *outage.Reset {
+	if r.Outage == nil {
+		return nil
+	}
+
+	for k := range slices.Backward(r.Outage.Fences) {
+		if fence := &r.Outage.Fences[k]; fence.Node == node {
+			return fence
+		}
+	}
+
+	return nil
+}
+
+// showFence says when a node was fenced, and which of its guests are down. Until it is back, HA's figures about it are old.
+func (n *MapNode) showFence(fence *outage.Reset, zone *time.Location) {
+	fenced := checker.Statement{Verb: checker.IsFenced, Hedge: checker.ProbablyIf(fence.State != outage.ResetHappened)}
+	n.Fenced, n.Down = fenced.String()+" at "+fence.At.In(zone).Format(time.TimeOnly), fence.StillDown()
+
+	if n.Member != checker.Yes {
+		n.Guests, n.Armed, n.Reset = -1, false, ""
+	}
 }
 
 // Faults returns a sentence for each fault within the site.
@@ -256,6 +285,13 @@ func (s *MapSite) NodeFaults() (faults []Statement) {
 		alike := func(other MapNode) bool { return other.Fault == n.Fault }
 		if n.Fault != "" && slices.IndexFunc(s.Nodes, alike) == i {
 			faults = append(faults, Statement{Mark: n.Mark, Text: s.sharedFault(n.Fault)})
+		}
+
+		if n.Fenced != "" {
+			faults = append(faults, Statement{Mark: Critical, Text: n.Name + " " + n.Fenced})
+		}
+		if n.Down != "" {
+			faults = append(faults, Statement{Mark: Critical, Text: "down with " + n.Name + ": " + n.Down})
 		}
 
 		for _, port := range n.Ports {

@@ -47,8 +47,8 @@ func MarginBasis(r *checker.Report) string {
 		return "The wait is estimated from the longest time in which a node did not answer."
 	}
 
-	return "A model estimates the wait from the probes. An idle ring rests the token for " + format.Time(r.Timeouts.Hold.Duration()) +
-		" on purpose, so a slower line can have a higher margin."
+	return "A model estimates the wait from the probes. When Corosync has nothing to send, it pauses for " + format.Time(r.Timeouts.Hold.Duration()) +
+		", and that counts as a wait, too."
 }
 
 // MarkOfMargin grades a margin.

@@ -47,7 +47,7 @@ func nextFailures(r *checker.Report) (rows []Next) {
 			Mark:   markOfFailure(f),
 			Worse:  f.Worse,
 			Name:   strings.TrimSuffix(Sentence(groupName(group, all)), "."),
-			Now:    sentenceAbout(r, f.Now.Text),
+			Now:    SentenceAbout(r, f.Now.Text),
 			Guests: guestsDown(&cost, going),
 			Down:   f.Now.Guests + going.Guests,
 
@@ -58,7 +58,7 @@ func nextFailures(r *checker.Report) (rows []Next) {
 			row.Managed = cost.Managed + going.Restarts + going.Short
 		}
 		if f.Healthy.Text != f.Now.Text {
-			row.Healthy = sentenceAbout(r, f.Healthy.Text)
+			row.Healthy = SentenceAbout(r, f.Healthy.Text)
 		}
 
 		costsLess := func(other *checker.NextFailure) bool { return other.Now.Guests < f.Now.Guests }

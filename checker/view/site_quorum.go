@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // SiteQuorum is the votes that the nodes of a site count.
@@ -110,11 +111,9 @@ func partitionOf(o *checker.Outcome, site *MapSite) (found *checker.Partition) {
 func quorumInCut(r *checker.Report, p *checker.Partition) SiteQuorum {
 	b := SiteQuorum{Votes: p.Votes, Needed: p.Needed, Expected: max(r.Quorum.Expected, p.Votes), Basis: p.Basis, Mark: markOfPartition(p)}
 
-	// The subject is the site, however many nodes it has.
-	one := *p
-	one.Nodes = make([]checker.NodeRef, 1)
-	verdict := Sentence(r.Outcome.Verb(one))
-	b.Verdict = verdict[:len(verdict)-1]
+	verdict := r.Outcome.Quorum(*p)
+	verdict.Who = checker.Subject{} // The site stands above it.
+	b.Verdict = format.Capital(verdict.String())
 
 	return b
 }

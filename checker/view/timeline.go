@@ -69,7 +69,7 @@ func (c *Timeline) addContact(r *checker.Report, o *presentCut) {
 // addQuorum adds who has quorum. Partitions of which the same is true share a sentence.
 func (c *Timeline) addQuorum(r *checker.Report, o *presentCut) {
 	for _, p := range o.groups() {
-		s := Statement{Mark: markOfPartition(&p), When: "now", Text: fmt.Sprintf("%s: %s.", o.quorumResult(p), p.Reason)}
+		s := Statement{Mark: markOfPartition(&p), When: "now", Text: fmt.Sprintf("%s: %s.", o.Quorum(p), p.Reason)}
 		switch p.Basis {
 		case checker.BasisObserved:
 			if !p.Quorate && r.HA != nil {
@@ -129,18 +129,23 @@ func (c *Timeline) addResets(r *checker.Report, o *presentCut) {
 		}
 	}
 
-	reset := Statement{Mark: Critical, When: "soon", Text: Names(cost.Resets) + " will be fenced"}
+	fence := cost.Fence()
+	fence.In = nil
+
+	reset := Statement{Mark: Critical, When: "soon"}
 	switch {
 	case cost.In == nil:
 	case cost.In.Latest <= 0:
-		reset.When, reset.Text = "by now", Names(cost.Resets)+format.Plural(len(cost.Resets), " has", " have")+" probably been fenced"
+		reset.When, fence = "by now", cost.Fence()
 	default:
-		reset.When = "in " + cost.In.String()
+		if reset.When = "in " + cost.In.String(); c.Deadline > c.Now { // The reader acts on the deadline.
+			reset.When = "then"
+		}
 		c.FirstReset = c.Now + max(cost.In.Earliest.Duration(), 0)
 		c.LastReset = c.Now + cost.In.Latest.Duration()
 	}
 
-	if cost.Complete {
+	if reset.Text = fence.String(); cost.Complete {
 		reset.Text += fmt.Sprintf(": %d %s down", cost.Guests, format.Plural(cost.Guests, "guest goes", "guests go"))
 	}
 	reset.Text += "."

@@ -1,12 +1,11 @@
 // Package view is the display model of a Report. It decides and words what people see, and the pages, the terminal and
 // the report file only lay that out.
 //
-// A Headline says whether the cluster is safe. A View adds what happens next, which nodes keep quorum, and what is wrong.
+// A Headline says whether the cluster is safe. A View adds what happens next, and what is wrong.
 // A Map has the sites and their lines, a Timeline the course of a cut, and a Matrix the state of every path.
 package view
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -20,8 +19,6 @@ type View struct {
 	Headline Headline
 	Next     []Next    // the cost of each next failure, the worst first
 	Steps    []Step    // from silence to reset
-	Cut      bool      // the steps are happening; false: they would
-	Sides    []Side    // the partitions of a cut, or the whole cluster
 	Troubles []Trouble // in the order of repair
 	Best     *Trouble  // the weak point among Troubles and Hints whose fix helps most; may be nil
 	Hints    []Trouble // findings that can wait, the most useful first
@@ -65,14 +62,14 @@ func New(r *checker.Report) View {
 	for k, p := range problems {
 		sameAdvice := func(other problem) bool { return other.Advice == p.Advice }
 		if p.Advice != "" && !headline.says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
-			v.Troubles[k].Steps = sentences(slices.Concat(checker.InstructionLines(p.Instruction, p.Advice)))
+			v.Troubles[k].Todo = checker.WordingOf(p.Instruction, p.Advice)
 		}
 	}
 	if best := bestImprovement(problems, hints); best != nil {
 		v.Best = new(trouble(*best))
 	}
 	if r.Clustered() {
-		v.Cut, v.Sides, v.Next, v.Steps = r.Outcome != nil, sides(r), nextFailures(r), steps(r)
+		v.Next, v.Steps = nextFailures(r), steps(r)
 	}
 	return v
 }
@@ -91,8 +88,8 @@ type Trouble struct {
 	Muted    string
 	Rules    []string // the lines for a firewall that Advice quotes
 
-	Steps   []string // the lines of Advice; none if the headline or an earlier Trouble of the View has it
-	Runbook string   // URL of the steps in the manual
+	Todo    checker.Wording // Advice in steps; none if the headline or an earlier Trouble of the View has it
+	Runbook string          // URL of the steps in the manual
 
 	Quiet time.Duration // is the time since the last sign of an open incident whose fault has ended; 0 while it lasts
 }
@@ -137,46 +134,6 @@ func trouble(p problem) Trouble {
 
 // Incident returns an incident, open or past, without its findings.
 func Incident(i *checker.Incident) Trouble { return trouble(incidentProblem(i)) }
-
-// Side is a set of nodes that reach each other, and their votes.
-type Side struct {
-	Votes    int
-	Needed   int
-	Expected int
-	Mark     Mark
-	Text     string
-
-	Predicted bool // false: observed, or with the mark Unknown neither
-}
-
-func sides(r *checker.Report) []Side {
-	q := &r.Quorum
-	if cut := newCut(r); cut != nil {
-		var out []Side
-		for _, p := range cut.Partitions {
-			s := Side{Votes: p.Votes, Needed: p.Needed, Expected: max(q.Expected, p.Votes), Mark: markOfPartition(&p)}
-			s.Predicted = p.Basis == checker.BasisPredicted
-			s.Text = fmt.Sprintf("%s: %s.", cut.quorumResult(p), p.Reason)
-			out = append(out, s)
-		}
-		return out
-	}
-	if !q.Known {
-		return nil
-	}
-	s := Side{Votes: q.Total, Needed: q.Needed, Expected: max(q.Expected, q.Total), Mark: Fine}
-	s.Text = votesText(q)
-	switch {
-	case !q.Quorate:
-		s.Mark = Critical
-	case r.Standing == nil && q.SpareKnown: // else the standing says what may fail
-		s.Text += " " + Sentence(spareText(q.SpareNodes))
-	}
-	if q.SpareKnown && q.SpareNodes == 0 && s.Mark == Fine {
-		s.Mark = Warning
-	}
-	return []Side{s}
-}
 
 // NoWatchdog reports whether it is known that nothing resets the nodes of a cluster. Its Report has no HA then.
 func NoWatchdog(r *checker.Report) bool { return r.Standing != nil && r.Standing.NoWatchdog }

@@ -1,7 +1,6 @@
 package view_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -36,7 +35,7 @@ func TestHeadline(t *testing.T) {
 	}{
 		{"healthy", report(checkertest.Healthy, 5, none), view.Fine, "Safe. Any 2 nodes may fail, but not site a. All 5 nodes reach each other."},
 		{"two nodes", report(checkertest.Healthy, 2, none), view.Fine, "Safe. No node may fail. All 2 nodes reach each other."},
-		{"degraded", report(checkertest.Degraded, 5, none), view.Warning, "At risk. The line between sites a and b loses packets."},
+		{"degraded", report(checkertest.Degraded, 5, none), view.Warning, "At risk. The network between sites a and b loses packets."},
 		{"recovering", report(checkertest.Degraded, 5, stand(checker.Recovering, checker.DiagnosisEnded, "the fault ended 19 s ago")),
 			view.Recovering, "Recovering. The fault ended 19 s ago."},
 		{"a harmless problem", report(checkertest.Degraded, 5, stand(checker.Safe, checker.DiagnosisSafe, "any one site may fail")),
@@ -45,22 +44,11 @@ func TestHeadline(t *testing.T) {
 			r.Cluster.Nodes[1].Name = "atlas"
 			stand(checker.NotSafe, checker.DiagnosisNoQuorum, "atlas has no quorum")(r)
 		}), view.Critical, "Not safe. atlas has no quorum."},
-		{"split, seen by the larger part", report(checkertest.Split, 5, none), view.Critical,
-			"Not safe. The cluster has split. b1 and b2 probably have no quorum and will be fenced in 51 to 61 s."},
-		{"split in halves", report(checkertest.Split, 4, none), view.Critical,
-			"Not safe. The cluster has split. a1 and a2 have no quorum; b1 and b2 probably have no quorum; " +
-				"a1, a2, b1 and b2 will be fenced in 51 to 61 s."},
-		{"about to split", report(checkertest.Split, 5, func(r *checker.Report) {
-			stand(checker.NotSafe, checker.DiagnosisCutComing, "b1 and b2 are about to lose quorum")(r)
-			r.Outcome.Happened, r.Outcome.MembershipIn = false, checker.Seconds(5200*time.Millisecond)
-			r.Outcome.Partitions[1].Certain = true
-		}), view.Critical, "Not safe. b1 and b2 are about to lose quorum. If this lasts another 5.2 s, b1 and b2 lose quorum and will be fenced in 51 to 61 s."},
-		{"the device decides", report(checkertest.Split, 5, func(r *checker.Report) {
-			o := r.Outcome
-			o.Undecided, o.Loses, o.ResetCost = o.Loses, nil, nil
-			o.Partitions[1].Basis = checker.BasisUnknown
-		}), view.Critical, "Not safe. The cluster has split. b1 and b2 may have lost quorum; the QDevice decides."},
-		{"no standing: split", report(checkertest.Split, 5, older), view.Critical, "Not safe. The line between sites a and b is down"},
+		{"a cut", report(checkertest.Split, 5, func(r *checker.Report) {
+			r.Standing.Summary = []format.Text{format.TextOf("site b is down or cut off"), format.TextOf("a1 keeps running")}
+			r.Standing.Detail = format.TextOf("if this lasts, b1 will be fenced")
+		}), view.Critical, "Not safe. Site b is down or cut off. a1 keeps running. If this lasts, b1 will be fenced."},
+		{"no standing: split", report(checkertest.Split, 5, older), view.Critical, "Not safe. The network between sites a and b is down"},
 		{"no standing: healthy", report(checkertest.Healthy, 5, older), view.Unknown, "Unknown. This report is too old"},
 		{"nothing", &checker.Report{}, view.Unknown, "Unknown."},
 	} {
@@ -97,12 +85,12 @@ func TestNextFailures(t *testing.T) {
 
 func TestSteps(t *testing.T) {
 	for state, want := range map[checkertest.State]string{
-		checkertest.Healthy: "Packets stop 0 s 25%; The token is lost after 3.00 s 0%; Membership changes after 6.60 s 0%; Quorum is decided after 6.60 s 0%; Nodes are fenced after 60 to 70 s 0%",
-		checkertest.Split:   "Packets stopped 10.0 s ago 100%; The token was lost  100%; Membership changed  100%; Quorum was decided  13%; Nodes are fenced in 51 to 61 s 0%",
+		checkertest.Healthy: "The token is lost after 3.00 s; Membership changes after 6.60 s; Quorum is decided after 6.60 s; Nodes are fenced after 60 to 70 s",
+		checkertest.Split:   "", // The timeline has the cut.
 	} {
 		var got []string
 		for _, s := range view.New(checkertest.Report(at, state, 5, 2)).Steps {
-			got = append(got, fmt.Sprintf("%s %s %.0f%%", s.Title, s.When, 100*s.Done))
+			got = append(got, s.Title+" "+s.When)
 		}
 		if text := strings.Join(got, "; "); text != want {
 			t.Errorf("%s:\n%s\nwant\n%s", state, text, want)

@@ -1,10 +1,8 @@
 package view
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -28,9 +26,9 @@ func Sentence(clause string) string {
 	return strings.TrimSuffix(format.Capital(clause), ".") + "."
 }
 
-// sentenceAbout formats a clause as a sentence. It leaves the name of a node at its beginning as it is, even if that is a
+// SentenceAbout formats a clause as a sentence. It leaves the name of a node at its beginning as it is, even if that is a
 // plain word.
-func sentenceAbout(r *checker.Report, clause string) string {
+func SentenceAbout(r *checker.Report, clause string) string {
 	if clause == "" {
 		return ""
 	}
@@ -47,15 +45,10 @@ func sentenceAbout(r *checker.Report, clause string) string {
 func sentencesAbout(r *checker.Report, clauses ...string) string {
 	var all []string
 	for _, clause := range withoutEmpty(clauses) {
-		all = append(all, sentenceAbout(r, clause))
+		all = append(all, SentenceAbout(r, clause))
 	}
 
 	return strings.Join(all, " ")
-}
-
-// Subject returns clauses as the subject of a message: as sentences, without the last full stop.
-func Subject(r *checker.Report, clauses []format.Text) string {
-	return strings.TrimSuffix(sentencesAbout(r, texts(clauses)...), ".")
 }
 
 // joinClauses joins clauses, some of which may be empty, with semicolons.
@@ -92,45 +85,4 @@ func Names(nodes []checker.NodeRef) string {
 	}
 
 	return format.Nodes(names)
-}
-
-// votesText says how many votes this node counts, and whether it lacks quorum.
-func votesText(q *checker.Quorum) string {
-	text := fmt.Sprintf("%d of %d votes are present, %d are needed.", q.Total, q.Expected, q.Needed)
-	if !q.Quorate {
-		text += " This node has no quorum."
-	}
-
-	return text
-}
-
-// spareText says how many nodes may fail.
-func spareText(nodes int) string {
-	switch nodes {
-	case 0:
-		return "no node may fail"
-	case 1:
-		return "any one node may fail"
-	}
-
-	return fmt.Sprintf("any %d nodes may fail", nodes)
-}
-
-// untilText formats u, or returns "a moment" if the event is overdue.
-func untilText(u *checker.Until) string {
-	if u.Latest <= 0 {
-		return "a moment"
-	}
-
-	return u.String()
-}
-
-// left formats the time that is left, rounded down.
-func left(s checker.Seconds) string {
-	d := max(0, s.Duration())
-	if d >= 10*time.Second {
-		return format.Round(d.Truncate(time.Second))
-	}
-
-	return fmt.Sprintf("%.1f s", d.Truncate(100*time.Millisecond).Seconds())
 }

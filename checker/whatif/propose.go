@@ -63,8 +63,8 @@ func (c candidate) String() string {
 		}
 	}
 	if len(removed) > 0 {
-		slices.Sort(removed)
-		parts = append(parts, "remove "+format.List(slices.Compact(removed)))
+		removed = slices.Compact(slices.Sorted(slices.Values(removed)))
+		parts = append(parts, "remove the "+format.Plural(len(removed), "setting ", "settings ")+format.List(removed))
 	}
 	return strings.Join(parts, ", ")
 }

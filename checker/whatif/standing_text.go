@@ -41,7 +41,7 @@ func (l *layout) sentences(p *prediction, armed, armedUnknown uint64) string {
 
 	switch {
 	case p.mayReset(armed) != 0:
-		add("%s: the link that is left is too bad for HA", MayBeFenced(l.names(p.mayReset(armed)), len(l.Nodes)))
+		add("%s: the link that is left is too unreliable for HA", MayBeFenced(l.names(p.mayReset(armed)), len(l.Nodes)))
 	case p.keeps&armed != 0 && p.writes == proxmox.Unknown:
 		add("%s; it is not known whether HA survives that, or fences nodes", l.keepers(p))
 	case p.keeps != 0:

@@ -215,12 +215,15 @@ type Effect struct {
 	Leaves []string `json:"leaves"`          // these remain, eased or not, or are new
 }
 
+// weakWords has words for the names of weak points that programs know, and that people do not understand.
+var weakWords = strings.NewReplacer(lint.CodeDeviceOdd, "a QDevice with an odd number of nodes", tooBadForHA, "a link that is too unreliable for HA")
+
 // Words returns the effect in words.
 func (e Effect) Words() string {
 	var parts []string
 	add := func(verb string, names []string) {
 		if len(names) > 0 {
-			parts = append(parts, verb+" "+strings.Join(names, ", "))
+			parts = append(parts, verb+" "+weakWords.Replace(strings.Join(names, ", ")))
 		}
 	}
 	add("fixes", e.Cures)

@@ -51,7 +51,7 @@ func TestCostOfTheSpareBesideBadLine(t *testing.T) {
 		armed   proxmox.Tri
 		want    string
 	}{
-		"too bad":       {whatif.Present{Failing: line, TooBad: line, Pauses: judged}, proxmox.Yes, "all four nodes may be fenced: the link that is left is too bad for HA"},
+		"too bad":       {whatif.Present{Failing: line, TooBad: line, Pauses: judged}, proxmox.Yes, "all four nodes may be fenced: the link that is left is too unreliable for HA"},
 		"borne":         {whatif.Present{Failing: line, Pauses: judged}, proxmox.Yes, keeps},
 		"no answer yet": {whatif.Present{Failing: line}, proxmox.Yes, keeps + "; it is not known whether HA survives that, or fences nodes"},
 		"disarmed":      {whatif.Present{Failing: line, TooBad: line, Pauses: judged}, proxmox.No, keeps},

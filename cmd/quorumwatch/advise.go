@@ -75,7 +75,7 @@ func (r *record) beforeFence(ctx context.Context, q *question, in whatif.Input, 
 	if fence == nil || needsChange(now) && in.Trace.Start.After(fence.At) { // That need is newer than the fence.
 		return now, nil
 	}
-	when := fmt.Sprintf("%s was fenced at %s UTC", fence.Name, fence.At.UTC().Format(time.DateTime))
+	when := fmt.Sprintf("%s was fenced at %s", fence.Name, fence.At.Local().Format(time.DateTime+" MST"))
 
 	stored, err := r.asked.StoredTrace(ctx, fence.At)
 	if err != nil {

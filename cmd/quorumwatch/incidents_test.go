@@ -17,7 +17,7 @@ func TestWriteIncidents(t *testing.T) {
 	r := &checker.Report{
 		At: at.Add(time.Minute),
 		Incidents: []checker.Incident{{
-			Key: "3,4", Title: format.TextOf("the line to site b is down\x1b[2J"), Severity: checker.Critical, Since: at, Muted: "silence until 04:00: maintenance",
+			Key: "3,4", Title: format.TextOf("the network to site b is down\x1b[2J"), Severity: checker.Critical, Since: at, Muted: "silence until 04:00: maintenance",
 			Advice:   format.TextOf("repair the line"),
 			Timeline: []incident.Event{{At: at, What: "first sign"}, {At: at.Add(1200 * time.Millisecond), What: "critical"}},
 		}},
@@ -26,7 +26,7 @@ func TestWriteIncidents(t *testing.T) {
 	var b bytes.Buffer
 	incidentWriter{w: &b, timelines: true}.list(archive.Incidents{Open: r.Incidents, Past: r.Past}, r.At)
 	want := `2026-03-01 02:10:00  incident 3,4  critical for 60.0 s
-  the line to site b is down�[2J
+  the network to site b is down�[2J
   next: repair the line
   no messages: silence until 04:00: maintenance
     02:10:00.0  first sign

@@ -77,6 +77,7 @@ Exit status: 0 yes, 1 yes with a condition, 2 no, 3 unknown or an invalid comman
 // preflightRun is one run of a subcommand of preflight, with the flags that all of them have.
 type preflightRun struct {
 	question
+	all                bool
 	agent              agentFlag
 	config, cephConfig string
 	wait               time.Duration
@@ -107,6 +108,7 @@ func newPreflight(p *process, cmd *cobra.Command, ask preflightAsk) *cobra.Comma
 	r.agent.register(p, cmd, agentUsage)
 	flags.StringVar(&r.cephConfig, "ceph-config", "", cephConfigUsage)
 	flags.DurationVar(&r.wait, "wait", 0, "wait up to this `duration` for a yes without a condition")
+	flags.BoolVar(&r.all, "all", false, "print the commands even if a repair or another step comes first")
 	flags.BoolVar(&r.json, "json", false, "print JSON (docs/preflight.md)")
 
 	check := arguments(cmd.Args)
@@ -117,7 +119,7 @@ func newPreflight(p *process, cmd *cobra.Command, ask preflightAsk) *cobra.Comma
 			return r.unanswered(err)
 		}
 
-		if r.json {
+		if a.All = r.all; r.json {
 			err = text.JSON(r.out, a)
 		} else {
 			err = a.Write(r.out)

@@ -48,7 +48,7 @@ remembers the result.` + preflightStatuses
 	flags := cmd.Flags()
 	r.agent.register(p, cmd, agentUsage)
 	flags.BoolVar(&r.json, "json", false, "print JSON (docs/migrate.md)")
-	flags.BoolVar(&r.all, "all", false, "list every guest")
+	flags.BoolVar(&r.all, "all", false, "list every guest, and every command")
 	flags.BoolVar(&r.rehearse, "rehearse", false, "find the highest safe rate with a rising load")
 	flags.Uint64Var(&r.upTo, "up-to", 0, "highest rate to rehearse, in `KiB/s` like bwlimit (default: what the network carries)")
 	flags.DurationVar(&r.stepTime, "step-time", rehearse.DefaultStepTime, "`duration` of each rate of the rehearsal")

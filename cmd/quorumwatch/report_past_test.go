@@ -35,7 +35,7 @@ func servePast(t *testing.T, mux *http.ServeMux) {
 
 	r := checkertest.Report(now, checkertest.Healthy, 2, 1)
 	r.Past = []checker.Incident{
-		ended("2", "the path between a1 and b1 was down", incident.Cut, 10*time.Minute),
+		ended("2", "the network between a1 and b1 was down", incident.Cut, 10*time.Minute),
 		ended("2/host", "b1 stalled for up to 2 s", incident.Stall, 48*time.Hour),
 	}
 

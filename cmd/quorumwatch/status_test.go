@@ -84,7 +84,7 @@ func TestStatusOfClusters(t *testing.T) {
 		status int
 		why    string
 	}{
-		{"two-views", []string{agent(checkertest.Healthy, named), agent(checkertest.Split, named)}, "", checker.NotSafe, 2, "b1 and b2"},
+		{"two-views", []string{agent(checkertest.Healthy, named), agent(checkertest.Split, named)}, "", checker.NotSafe, 2, "2 nodes have no quorum"},
 		{"degraded", []string{agent(checkertest.Degraded)}, "", checker.AtRisk, 1, "loses packets"},
 		{"no-ca", []string{refusing}, "ca_file: /nowhere.pem", checker.SafetyUnknown, 2, "the CA file cannot be used"},
 		{"silent", []string{refusing}, "", checker.SafetyUnknown, 2, "the connection is refused"},
@@ -125,7 +125,7 @@ func TestStatusOfClusters(t *testing.T) {
 		"--columns=80":      {"NOT SAFE  Look at two-views first: ", "\n! degraded     At risk       5/5    30 %  ", "\nDetails: quorumwatch status --agent 127."},
 		"--nagios":          {"CRITICAL - Look at two-views first", "\n[at-risk] degraded: ", " | 'not_safe'=1;;;0;12 ", " 'margin_degraded'=30.0%"},
 		"--checkmk":         {"\n1 quorumwatch_degraded standing=3;;;0;4|margin=30.0;;;0;100 At risk: ", "\n2 quorumwatch_silent "},
-		"--agent=two-views": {"Not safe", " Next: Check whether the node is off"},
+		"--agent=two-views": {"Not safe", " Check whether the node is off"},
 	} {
 		status, out, errs := runCommand(t, "status", config, patient, flag)
 		for _, part := range want {

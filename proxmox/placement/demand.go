@@ -10,6 +10,9 @@ type Demand struct {
 	// ID is that of HA, such as "vm:100".
 	ID string `json:"id"`
 
+	// Name is empty for a reader who may not see it.
+	Name string `json:"name,omitempty"`
+
 	// Memory is the configured maximum. It is 0 if that is unknown.
 	Memory int64 `json:"memory,omitempty"`
 
@@ -164,4 +167,14 @@ func (c *Cluster) DemandsByID() map[string]*Demand {
 	}
 
 	return demands
+}
+
+// Names returns the names of the guests that have one, by their ids.
+func (c *Cluster) Names() map[string]string {
+	names := make(map[string]string, len(c.Demands))
+	for k := range c.Demands {
+		names[c.Demands[k].ID] = c.Demands[k].Name
+	}
+
+	return names
 }

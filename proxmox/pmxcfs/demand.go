@@ -78,7 +78,7 @@ func (o *offers) demandOf(g *proxmox.Guest, n *needs, status guestStatus) placem
 
 	s := &n.shape
 	d := placement.Demand{
-		ID: g.SID(), Memory: wholeNumber(cmp.Or(s.memory, defaultMemory), 32) << 20,
+		ID: g.SID(), Name: g.Name, Memory: wholeNumber(cmp.Or(s.memory, defaultMemory), 32) << 20,
 		Volumes: o.volumesOf(n), Bridges: s.bridges, MACs: s.macs, Unchecked: n.unchecked,
 	}
 

@@ -148,7 +148,7 @@ func withoutDevice(f *facts.Facts, fault deviceFault) (votes, impact format.Text
 	case config.Spare(h, members, false).Nodes == 0:
 		votes.Addf(": no quorum after the loss of one node")
 	case len(sites) == 2:
-		impact = format.Textf("if the line between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
+		impact = format.Textf("if the network between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
 	}
 
 	return votes, impact

@@ -82,6 +82,7 @@ func lastLinkConditions(f *facts.Facts, open []checker.Incident) []Condition {
 func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	path := f.Writes.Last[0]
 	c := Condition{Condition: incident.KindHALink.Condition(checker.Critical, f.Now)}
+	c.Account.add(incident.EffectMayFence, format.TextOf(whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes))))
 	c.Account.add(incident.EffectUnsettled, format.TextOf("Corosync stalls for so long that HA may not renew its watchdogs, even with quorum"))
 
 	var queue incident.Queue
@@ -101,14 +102,13 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 		}
 	}
 
-	cause := format.Textf("%s is too bad for HA", checker.PathsText(where))
+	cause := format.Textf("%s is too unreliable for HA", checker.PathsText(where))
 	if len(down) > 0 {
 		where.Link = path.Link
-		cause = format.Textf("%s, and %s is too bad for HA", linksWithVerb(down, "is down", "are down"), checker.PathsText(where))
+		cause = format.Textf("%s, and %s is too unreliable for HA", linksWithVerb(down, "is down", "are down"), checker.PathsText(where))
 	}
 
-	c.Account.Fault = incident.Fault{Where: where, Text: format.Textf("%s: %s", whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes)), cause)}
-	c.Account.add(incident.EffectSecondFault, deadLinksText(f, where, open))
+	c.Account.Fault = incident.Fault{Where: where, Text: cause}
 
 	c.instruction = relieve(f, where, queue, down, open)
 

@@ -19,7 +19,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	}
 
 	c := Condition{Condition: incident.Kind(policy.Unstable).Condition(checker.Critical, alarms.First)}
-	count := format.Textf("was split, or close to a split or a fence, %d times in %s", alarms.Count, format.Rough(alarms.Times.Recurrence().Last.Sub(alarms.First)))
+	count := format.Textf("was in danger %d times in %s", alarms.Count, format.Rough(alarms.Times.Recurrence().Last.Sub(alarms.First)))
 
 	var stalled []uint32
 	var longest checker.Seconds
@@ -42,7 +42,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: checker.NodesTarget(hosts...)}
 	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.IsLocal():
 		paths := alarming[0].Fault.Where
-		c.Account.Fault.Text = format.Textf(unstable+"it %s, each time because of %s", count, checker.PathsText(paths))
+		c.Account.Fault.Text = format.Textf(unstable+"it %s because of %s", count, checker.PathsText(paths))
 		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}
 		if first, found := deadLinkFirst(f, c.instruction.Action, paths, incidents.Open); found {
 			c.instruction = first

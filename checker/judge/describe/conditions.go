@@ -111,7 +111,7 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	case incident.KindPort, incident.KindDisk, incident.KindStorage:
 		return hostPastFault(i, nodes, lasted)
 	case incident.KindHALink:
-		return format.Textf("HA depended on a link that was too bad for it for %s", lasted)
+		return format.Textf("HA depended on a link that was too unreliable for it for %s", lasted)
 	case incident.KindHADisarmed:
 		return format.Textf("HA was disarmed for %s", lasted)
 	case incident.KindMaintenance:

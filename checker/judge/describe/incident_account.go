@@ -58,6 +58,6 @@ func describe(i *checker.Incident, a account) {
 
 // instruct gives an incident an instruction and its words.
 func instruct(f *facts.Facts, i *checker.Incident, in incident.Instruction) {
-	in.Avoid = Caution(f, in)
+	in = Completed(f, in)
 	i.Instruction, i.Advice = in, checker.InstructionText(in)
 }

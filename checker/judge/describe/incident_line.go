@@ -95,13 +95,6 @@ func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
 	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(loss.Ratio()))
 }
 
-// counted words a Count.
-type counted period.Count
-
-func (c counted) String() string {
-	return fmt.Sprintf("%d of %d in %s", c.Lost, c.Sent, format.Rough(c.Over.Duration()))
-}
-
 // lineHabit words what a line does, as the rest of a clause about its paths.
 type lineHabit struct {
 	line *incident.PersistentFault
@@ -119,9 +112,9 @@ func (h lineHabit) String() string {
 	var parts []string
 	switch loss := h.line.Loss; {
 	case loss.Lost >= period.EnoughLost:
-		parts = append(parts, fmt.Sprintf("%s %s of its packets (%s)", verb("loses", "lost"), format.Loss(loss.Ratio()), counted(loss)))
+		parts = append(parts, fmt.Sprintf("%s %s of its packets", verb("loses", "lost"), format.Loss(loss.Ratio())))
 	case loss.Lost > 0:
-		parts = append(parts, fmt.Sprintf("%s packets (%s)", verb("loses", "lost"), counted(loss)))
+		parts = append(parts, fmt.Sprintf("%s about %s of its packets", verb("loses", "lost"), format.Loss(loss.Ratio())))
 	case h.line.Interruptions.Count == 0:
 		return verb("loses", "lost") + " packets"
 	}
@@ -146,7 +139,7 @@ func (tell Describer) addOutlook(a *account, i *checker.Incident) {
 
 	switch {
 	case ofLine && i.Line.TokenLoss.Telling():
-		a.add(incident.EffectOutlook, format.Textf("that costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
+		a.add(incident.EffectOutlook, format.Textf("the fault costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
 	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
 		a.add(incident.EffectOutlook, format.Textf("if this continues, Corosync loses its token %s", howOften(i.Outlook.TokenLoss)))
 	}
@@ -160,16 +153,16 @@ func (tell Describer) addOutlook(a *account, i *checker.Incident) {
 func TokenRisk(f *facts.Facts, i *checker.Incident) format.Text {
 	switch risk := i.Verdict.Risk; {
 	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
-		return format.Textf("that costs Corosync its token %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
+		return format.Textf("the fault costs Corosync its token %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
 	case i.Steady:
-		return format.TextOf("that costs Corosync its token now and then")
+		return format.TextOf("the fault costs Corosync its token now and then")
 	case i.TokenLosses > 0:
-		return format.Textf("that has cost Corosync its token %s", rules.TimesText(i.TokenLosses))
+		return format.Textf("the fault has cost Corosync its token %s", rules.TimesText(i.TokenLosses))
 	case !facts.FaultLasts(f, i):
 		return format.TextOf("it is likely to come again")
 	}
 
-	return format.TextOf("that can cost Corosync its token")
+	return format.TextOf("the fault can cost Corosync its token")
 }
 
 // howOften words a rate.

@@ -209,10 +209,7 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 		return faultOf(where, "%s delays packets", "%s delayed packets", checker.PathsText(where))
 	}
 
-	name, packets := checker.QueuePlace(q, where), "packets"
-	if f.Clustered {
-		packets = "Corosync's packets"
-	}
+	name := checker.QueuePlace(q, where)
 
 	// Only a port tells in which direction they wait.
 	perTrip := " per round trip"
@@ -220,21 +217,21 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 		perTrip = ""
 	}
 
-	present, past := "%s delays %s: they wait %s%s", "%s delayed %s: they waited up to %s%s"
+	present, past := "%s delays packets: they wait %s%s", "%s delayed packets: they waited up to %s%s"
 	switch {
 	case q.Loaded():
-		present, past = "%s is full: %s wait %s%s", "%s was full: %s waited up to %s%s"
+		present, past = "%s is full: packets wait %s%s", "%s was full: packets waited up to %s%s"
 	case q.Jitters:
-		present, past = "%s jitters: %s wait up to %s%s", "%s jittered: %s waited up to %s%s"
+		present, past = "%s jitters: packets wait up to %s%s", "%s jittered: packets waited up to %s%s"
 	}
 
-	fault := incident.Fault{Where: where, Past: format.Textf(past, name, packets, format.RoundWait(q.Longest), perTrip)}
+	fault := incident.Fault{Where: where, Past: format.Textf(past, name, format.RoundWait(q.Longest), perTrip)}
 
 	switch wait, loss := format.RoundWait(i.Figure.Wait), i.Figure.Loss; {
 	case q.OnlyJitters() && loss.Lost >= period.EnoughLost:
 		fault.Text = format.Textf("%s jitters, and loses %s of its packets: the others wait up to %s%s", name, format.Loss(loss.Ratio()), wait, perTrip)
 	case q.Full(), q.OnlyJitters(): // Jitter lets some packets pass in time.
-		fault.Text = format.Textf(present, name, packets, wait, perTrip)
+		fault.Text = format.Textf(present, name, wait, perTrip)
 	default:
 		fault.Text = fault.Past
 	}

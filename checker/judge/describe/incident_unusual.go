@@ -33,13 +33,16 @@ func riseFault(rise *policy.Rise, loss period.Count, where incident.Target) inci
 	if rise.Jitters {
 		present, past = "jitters", "jittered"
 	}
+	if rise.Growing && rise.Gradual() {
+		present = "is getting worse"
+	}
 	if loss.Lost >= period.EnoughLost {
 		present += " and loses " + format.Loss(loss.Ratio())
 	}
 
 	fault := incident.Fault{
 		Where: where,
-		Text:  format.Textf("%s %s: round trips take %s, and %s", name, present, figures, courseOf(rise)),
+		Text:  format.Textf("%s %s: round trips take %s", name, present, figures),
 		Past:  format.Textf("%s %s, and round trips take %s again", name, past, checker.UsualText(*rise)),
 	}
 	if rise.Lasting { // It does not end, but becomes the usual.
@@ -64,10 +67,10 @@ func courseOf(rise *policy.Rise) string {
 // RiseRisk says what follows from an incident whose round trips grow.
 func RiseRisk(i *checker.Incident) format.Text {
 	if i.TokenLosses > 0 {
-		return format.TextOf("that has cost Corosync its token")
+		return format.TextOf("the fault has cost Corosync its token")
 	}
 
-	return format.TextOf("if that gets worse, it can cost Corosync its token")
+	return format.TextOf("if the fault gets worse, it can cost Corosync its token")
 }
 
 // addRise adds unusual round trips to an incident that is about something else.

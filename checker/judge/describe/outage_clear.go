@@ -43,5 +43,5 @@ func allClear(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []forma
 func quorumClause(f *facts.Facts) format.Text {
 	members, missing := facts.GroupOf(f, f.Refs(f.Daemon.Members)), facts.GroupOf(f, facts.NonMembers(f))
 
-	return format.Textf("%s %s quorum", facts.GroupNameAfter(members, f, missing), members.Verb("has", "have"))
+	return checker.Statement{Who: facts.SubjectAfter(members, f, missing), Verb: checker.KeepsQuorum}.Text()
 }

@@ -71,11 +71,12 @@ func fenceClause(f *facts.Facts, fences []outage.Reset) format.Text {
 	}
 
 	who := facts.GroupOf(f, nodes)
+	fenced := checker.Statement{Who: who.Subject(), Verb: checker.IsFenced, Hedge: checker.ProbablyIf(!certain)}
 	if !observed && !certain {
-		return format.Textf("%s %s probably fenced %s, unless %s off", who, who.Verb("was", "were"), when, who.Verb("it was", "they were"))
+		return format.Textf("%s %s, unless %s off", fenced, when, who.Verb("it was", "they were"))
 	}
 
-	return format.Textf("%s %s%s fenced %s", who, who.Verb("was", "were"), checker.HedgeWord(!certain), when)
+	return format.Textf("%s %s", fenced, when)
 }
 
 // uncountedClause names the fenced nodes whose guests are missing in guestsClause, if there are any.

@@ -190,7 +190,7 @@ func resetCostOf(f *facts.Facts, i *checker.Incident) format.Text {
 
 	switch {
 	case len(reset) > 0:
-		return format.Textf("%s%s fenced", facts.NamesWithVerb(reset, "was", "were"), checker.HedgeWord(presumed))
+		return checker.Statement{Who: checker.SubjectOf(reset), Verb: checker.IsFenced, Hedge: checker.ProbablyIf(presumed)}.Text()
 	case f.HA != nil && f.HA.Known && !slices.ContainsFunc(f.Nodes, doubted):
 		return format.TextOf("no node was fenced")
 	}

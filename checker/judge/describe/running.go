@@ -38,7 +38,7 @@ func Absence(f *facts.Facts, lost checker.NodeGroup) format.Text {
 		return p != nil && p.Heard && !p.Out
 	}
 	if slices.ContainsFunc(lost.Nodes, answers) {
-		return format.Textf("%s %s outside the ring", lost, lost.Verb("is", "are"))
+		return format.Textf("%s %s, but Corosync has dropped %s", lost, lost.Verb("answers", "answer"), lost.Verb("it", "them"))
 	}
 
 	return Silence(f, lost)

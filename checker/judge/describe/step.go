@@ -90,14 +90,27 @@ func (tell Describer) keepsOff(i *checker.Incident) bool {
 	return Divides(f, i) || i == DepartureIncident(f, tell.Open) || slices.ContainsFunc(facts.NonMembers(f), outside)
 }
 
-// Caution returns what must not be done during a step. On a node without quorum that is always `pvecm expected`: administrators
-// know that command, and it can make guests run twice.
-func Caution(f *facts.Facts, in incident.Instruction) incident.Caution {
+// Completed adds to any instruction what must not be done meanwhile, and this node's port of the link to repair.
+func Completed(f *facts.Facts, in incident.Instruction) incident.Instruction {
 	if facts.LacksQuorum(f) && incident.Pressing(in) {
-		return incident.AvoidForcedQuorum
+		in.Avoid = incident.AvoidForcedQuorum
 	}
 
-	return in.Avoid
+	link, atEnd := in.Target.Link, slices.Contains(checker.IDsOf(slices.Concat(in.Target.Nodes, in.Target.Across)), f.Local.ID)
+	switch in.Action {
+	case incident.ActionRepair, incident.ActionStopLoss:
+	case incident.ActionRepairOtherLinks, incident.ActionRelieveRing:
+		if link = incident.AllLinks; len(in.Down) == 1 {
+			link = in.Down[0]
+		}
+	default:
+		return in
+	}
+	if c := f.In.Cabling; c != nil && c.LinkPorts[link] != "" && atEnd {
+		in.Port = incident.LinkPort{Node: f.Ref(f.Local.ID), Name: c.LinkPorts[link]}
+	}
+
+	return in
 }
 
 // bringBack returns the step for nodes whose votes are missing. cutOff says that their paths are known to be dead, too.

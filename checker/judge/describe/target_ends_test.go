@@ -19,7 +19,7 @@ func TestLineReportedByPeer(t *testing.T) {
 	i := &checker.Incident{Cause: incident.Loss, Since: f.Now.Add(-time.Hour)}
 	uplink := incident.Target{Kind: incident.TargetUplink, Sites: []string{"b"}, Nodes: f.Refs([]uint32{3, 4}), Link: incident.AllLinks}
 
-	if got, want := checker.PathsText(located(f, i, uplink)).String(), "the line between sites a and b"; got != want {
+	if got, want := checker.PathsText(located(f, i, uplink)).String(), "the network between sites a and b"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 

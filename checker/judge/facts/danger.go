@@ -38,7 +38,7 @@ func readDanger(f *Facts, prev *Danger) Danger {
 
 	o := f.Split
 	coming := o != nil && !o.Happened
-	d.Decided = d.CorosyncGone || o != nil && o.Transitive && SideDecided(f)
+	d.Decided = d.CorosyncGone || o != nil && o.Transitive && f.Split.Decided()
 	d.Loses = LacksQuorum(f) || o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID)
 	d.Repaired, d.FaultyLastLink, d.Rebooting = AwaitsRing(f), f.FaultyLastLink, len(f.Rebooting) > 0
 	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming && !slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })
@@ -189,9 +189,4 @@ func corosyncGone(f *Facts) bool {
 	})
 
 	return !undecided && len(gone)+len(d.Members) == len(f.Nodes)
-}
-
-// SideDecided reports whether Corosync has decided about this node's side of the present cut. There must be one.
-func SideDecided(f *Facts) bool {
-	return f.Split.Happened && f.Split.Partitions[0].Basis == checker.BasisObserved
 }

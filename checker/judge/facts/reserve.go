@@ -64,7 +64,7 @@ func LowReserve(f *Facts) string {
 		case r.StorageLoss.Reason != "":
 			return "storage " + r.StorageLoss.Name + " needs " + cmp.Or(r.StorageLoss.Node, r.Name)
 		case r.Stranded > 0:
-			return format.Count(r.Stranded, "guest") + " of " + r.Name + format.Plural(r.Stranded, " fits", " fit") + " nowhere else"
+			return format.Count(r.Stranded, "guest") + " of " + r.Name + " cannot restart on another node"
 		}
 	}
 

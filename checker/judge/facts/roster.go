@@ -108,11 +108,12 @@ func GroupOf(f *Facts, nodes []checker.NodeRef) checker.NodeGroup {
 	return g
 }
 
-// GroupNameAfter names a group in a text that has just named another. Many nodes are "the other" ones if the two are the cluster.
-func GroupNameAfter(g checker.NodeGroup, f *Facts, named checker.NodeGroup) string {
+// SubjectAfter names a group in a text that has just named another. Many nodes are "the other" ones if the two are the cluster.
+func SubjectAfter(g checker.NodeGroup, f *Facts, named checker.NodeGroup) checker.Subject {
+	who := g.Subject()
 	if g.Counted() && len(g.Nodes)+len(named.Nodes) == len(f.Nodes) {
-		return "the other " + g.String()
+		who.Name = "the other " + who.Name
 	}
 
-	return g.String()
+	return who
 }

@@ -35,10 +35,8 @@ type Answer struct {
 	// AtLeast says that Time rests on the speed of the port alone.
 	AtLeast bool `json:"at_least,omitempty"`
 
-	// All has Write print every guest.
-	All bool `json:"-"`
-
-	traffic traffic
+	traffic  traffic
+	notMoved []string
 
 	// refused says that the state of the cluster or of the targets has decided.
 	refused bool

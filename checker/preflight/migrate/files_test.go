@@ -147,6 +147,10 @@ func (f files) scene(t *testing.T) scene {
 
 // stop asks whether a1 may stop.
 func (s scene) stop(t *testing.T) (*preflight.Answer, string) {
+	return s.ask(t, preflight.Question{Nodes: []string{"a1"}})
+}
+
+func (s scene) ask(t *testing.T, q preflight.Question) (*preflight.Answer, string) {
 	c, err := whatif.ReadCluster("corosync.conf", conftext.Conf{
 		Totem: fmt.Sprintf("cluster_name: %s;config_version: %d", s.Cluster.Name, s.Cluster.ConfigVersion), Links: 2, Nodes: []string{"a1", "a2", "b1"},
 	}.Bytes(), nil, "")
@@ -161,7 +165,7 @@ func (s scene) stop(t *testing.T) (*preflight.Answer, string) {
 	state.Judge = Judge(s.Report, s.Facts, s.login, now)
 
 	var text strings.Builder
-	a, err := state.Ask(preflight.Question{Nodes: []string{"a1"}})
+	a, err := state.Ask(q)
 	if err != nil || a.Write(&text) != nil {
 		t.Fatal(err)
 	}
@@ -260,7 +264,7 @@ func TestFromFiles(t *testing.T) {
 			}
 
 			stop, text := s.stop(t)
-			stopped, told := strings.Contains(stop.Next, "--state stopped"), strings.Contains(text, "100 will be shut down.")
+			stopped, told := strings.Contains(stop.Next, "--state stopped"), strings.Contains(text, "Not moved: vm:100 (web) will be shut down")
 			if stop.Verdict != min(test.verdict, but) || !strings.Contains(text, test.text) || stopped != (test.verdict == no) || told != stopped {
 				t.Errorf("want %q:\n%s", test.text, text)
 			}
@@ -275,7 +279,7 @@ func TestStopWithFaultyLink(t *testing.T) {
 	s.Paths[2].State = checker.PathDegraded
 
 	a, text := s.stop(t)
-	for _, want := range []string{"Do not migrate now", "To move guests to a2 only, ask 'quorumwatch preflight migrate a1 a'.", "They will be shut down."} {
+	for _, want := range []string{"Do not migrate now", "To move guests to a2 only, ask 'quorumwatch preflight migrate a1 a'.", "YES, BUT  The guests cannot migrate now", "vm:103 will be shut down."} {
 		if !strings.Contains(text, want) || a.Commands != nil {
 			t.Errorf("want %q:\n%s", want, text)
 		}

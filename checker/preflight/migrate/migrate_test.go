@@ -166,7 +166,7 @@ func TestAsk(t *testing.T) {
 		{"one rehearsed connection", "a1 b", scene.rehearsedAt30, limit, 27 * MiB, "several at once"},
 		{"a limit for one connection", "a1 b", func(s scene) { s.rehearsedAt30(); s.Settings.Limit = 27 * MiB }, limit, 27 * MiB, "migration=6912"},
 		{"a limit for three", "a1 b", func(s scene) { s.rehearsedAt30(); s.Settings.Limit = 10 * MiB }, yes, 0, "limits each migration to 10 MiB/s"},
-		{"limited and unnoticed", "a b", func(s scene) { s.migrated(60*MiB, 60*MiB, 0.9, 0) }, limit, 54 * MiB, "--bwlimit 55296"},
+		{"limited and unnoticed", "a b", func(s scene) { s.migrated(60*MiB, 60*MiB, 0.9, 0) }, limit, 54 * MiB, "bwlimit: migration=6912"},
 		{"the other direction", "b a", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, unknown, 0, "Ask on b1"},
 		{"another network", "a b", func(s scene) {
 			s.migrated(112*MiB, 0, 0.9, 0)
@@ -222,8 +222,14 @@ func TestText(t *testing.T) {
 	s.migrated(112*MiB, 0, 0.21, time.Second)
 	s.Jobs = append(s.Jobs, Job{Load: proxmox.Backup, Tasks: 1, Start: now.Add(-200 * time.Hour), Effect: &Effect{TokenLosses: 1}})
 
+	defer func(zone *time.Location) { time.Local = zone }(time.Local)
+	time.Local = time.UTC
+
 	const want = `LIMIT  Migrate with at most 54 MiB/s: 60 MiB/s did no harm before.
 Link 0 shares the migration's port. Link 1 is up, but may share a line.
+
+HA migrates up to 8 at once (max_workers), which share the limit. Set it, and ask again.
+In datacenter.cfg: bwlimit: migration=6912
 
   guest    from   to   memory   disks to copy   time
   vm:100   a1     b1   8 GiB    -               5 min   live, by HA
@@ -249,13 +255,6 @@ Link 0 shares the migration's port. Link 1 is up, but may share a line.
   -   time   All take about 7 min if they are idle. At 6.7 MiB/s, a VM that writes its memory fast takes longer, or never finishes.
   -   room   The guests take 64 GiB of memory. That leaves 0 B on b1 for more guests.
   !   limit  HA drops --bwlimit, so its guests get their commands once datacenter.cfg has the limit.
-
-HA migrates up to 8 at once (max_workers), which share the limit. Set it, and ask again.
-In datacenter.cfg:  bwlimit: migration=6912
-Run one line after the other.
-On a1:              qm migrate 103 b1 --online --bwlimit 55296
-On a2:              qm migrate 203 b1 --online --bwlimit 55296
-To measure it:      quorumwatch preflight migrate a b --rehearse
 `
 	if got := textOf(t, s.between(t, "a", "b").Ask()); got != want {
 		t.Errorf("got\n%s", got)

@@ -91,7 +91,8 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 
 		return
 	case len(staying) > 0:
-		a.add("guests", preflight.Condition, "These stay: %s.", preflight.Obstacles(staying))
+		a.notMoved = preflight.NotMoved(staying, "will keep running on "+c.fromName, c.placement.Names())
+		a.add("guests", preflight.Condition, "%s cannot move.", format.Count(len(staying), "guest"))
 	}
 
 	if len(going) > 0 {
@@ -108,9 +109,6 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 
 	if a.Verdict == preflight.Yes && len(going) > 0 {
 		a.Headline = c.youCanMove(a, len(going), len(plan.Moves))
-	}
-	if len(staying) > 0 {
-		a.Headline += fmt.Sprintf(" %s cannot move.", preflight.GuestNames(staying))
 	}
 
 	switch {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,8 +46,8 @@ func TestMoves(t *testing.T) {
 		verdict      preflight.Verdict
 		text         string
 	}{
-		{"all", "", func(scene) {}, yes, "On a1:              qm migrate 103 a2 --online\n" +
-			"On any node:        ha-manager migrate vm:100 a2 && ha-manager migrate vm:101 a2 && ha-manager migrate vm:102 a2\n"},
+		{"all", "", func(scene) {}, yes, "On a1: qm migrate 103 a2 --online\n" +
+			"On any node: ha-manager migrate vm:100 a2 && ha-manager migrate vm:101 a2 && ha-manager migrate vm:102 a2\n"},
 		{"one", "103", func(scene) {}, yes, "You can migrate vm:103 from a1 to a2, in at least"},
 		{"none runs", "", func(s scene) { s.HA.Placement.Guests = nil }, yes, "No guest runs on a1."},
 		{"a container", "103", func(s scene) { s.HA.Placement.Guests[1].IDs[0], s.HA.Placement.Demands[3].ID = "ct:103", "ct:103" },
@@ -54,11 +55,11 @@ func TestMoves(t *testing.T) {
 		{"two that run together", "100", func(s scene) { s.HA.Placement.Together = [][]string{{"vm:100", "vm:101"}} },
 			yes, "2 guests from a1 to a2"},
 
-		{"one cannot leave", "", device, but, "3 of 4 guests from a1 to a2, in at least 64 s. vm:103 cannot move."},
+		{"one cannot leave", "", device, but, "3 of 4 guests from a1 to a2, in at least 64 s.\nNot moved: vm:103 will keep running on a1: passed-through device."},
 		{"the named one cannot leave", "vm:103", device, no, "NO  vm:103 cannot move to a2.\nIn the way: vm:103 (passed-through device)."},
 		{"others are named", "100 101", device, yes, "2 guests"},
 		{"too little memory", "", func(s scene) { s.HA.Placement.Offers[1].Memory.Available = 22 * checkertest.GiB },
-			but, "vm:102 and vm:103 (it needs 8 GiB of memory, and 4 GiB are left on a2)"},
+			but, "vm:102 and vm:103 will keep running on a1: it needs 8 GiB of memory, and 4 GiB are left on a2"},
 
 		{"maintenance", "", func(s scene) { s.HA.Placement.Nodes[1].Maintenance = true }, no, "a2 is in maintenance."},
 		{"no address", "", addresses(0), no, "a2 has 0 addresses in the migration network 10.8.0.0/24"},
@@ -71,7 +72,7 @@ func TestMoves(t *testing.T) {
 		},
 			but, "LIMIT  Migrate with at most 9 MiB/s"},
 
-		{"failures", "", failed("a2", time.Hour), but, "The last 40 migrations to a2 failed (guest 100, 17 Dec 15:30 UTC): no way."},
+		{"failures", "", failed("a2", time.Hour), but, "The last 40 migrations to a2 failed (guest 100, " + now.Add(-time.Hour).Local().Format("2 Jan 15:04 MST") + "): no way."},
 		{"failures without a target", "", failed("", time.Hour), but, "The last 40 migrations failed"},
 		{"old failures", "", failed("a2", 48*time.Hour), yes, "The last 40 migrations to a2 failed"},
 		{"failures elsewhere", "", failed("b1", time.Hour), yes, "YES"},
@@ -223,5 +224,22 @@ func BenchmarkEvacuation(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// TestSitePrintsTheSameCommands: who empties a site gets the migrations of `preflight migrate`, and then the maintenance.
+func TestSitePrintsTheSameCommands(t *testing.T) {
+	s := newScene()
+	s.Settings.Limit = 20 * MiB
+	s.migrated(400*MiB, 400*MiB, 0.9, 0)
+	s.Cluster.Nodes[1].Site = "b"
+
+	moved := s.between(t, "a", "b").Ask()
+	stopped, text := s.ask(t, preflight.Question{Site: "a"})
+	if len(moved.Commands) == 0 || !slices.Equal(stopped.Commands, moved.Commands) {
+		t.Errorf("migrate prints %v, and site:\n%s", moved.Commands, text)
+	}
+	if !strings.Contains(stopped.Next, "node-maintenance enable a1") || !strings.Contains(stopped.Afterwards, "ha-manager migrate vm:100 a1") {
+		t.Errorf("the guests do not come back:\n%s", text)
 	}
 }

@@ -25,7 +25,7 @@ func (a *Answer) Evidence() []preflight.Check {
 	}
 
 	for _, j := range a.relevantJobs() {
-		c := preflight.Check{Topic: "earlier", Mark: preflight.Note, Text: j.Start.UTC().Format("2 Jan 15:04 UTC: ") + j.what()}
+		c := preflight.Check{Topic: "earlier", Mark: preflight.Note, Text: j.Start.Local().Format("2 Jan 15:04 MST: ") + j.what()}
 		if j.Rate > 0 {
 			c.Text += " at " + j.Rate.String()
 		}
@@ -43,17 +43,4 @@ func (a *Answer) Evidence() []preflight.Check {
 	}
 
 	return append(all, a.Checks...)
-}
-
-// Advice returns how to use the limit and how to find a better one, with commands between backquotes.
-func (a *Answer) Advice() (sentences []string) {
-	for _, t := range a.tips() {
-		if t.command == "" {
-			sentences = append(sentences, t.text)
-		} else {
-			sentences = append(sentences, t.text+": `"+t.command+"`")
-		}
-	}
-
-	return sentences
 }

@@ -126,7 +126,7 @@ func (c *Case) refusal(p Plan, links []Link) (preflight.Verdict, string) {
 	case unmeasured >= 0:
 		return preflight.Unknown, fmt.Sprintf("No agent measures link %d between %s and %s.", links[unmeasured].Number, c.fromName, c.toName)
 	case !margin.Known:
-		return preflight.Unknown, "It is not known yet how long the token stays away."
+		return preflight.Unknown, "It is not known yet how long Corosync waits for its token."
 	case margin.Now < lowestStart:
 		return preflight.No, "Even without the load, only " + format.Margin(margin.Now) + " of the token timeout is left."
 	case len(c.facts.Running) > 0:

@@ -61,7 +61,7 @@ func TestRehearsalNeedsSpareLink(t *testing.T) {
 			switch refuse := ha.mayFence && !network.spare; {
 			case refuse && (refusal == nil || refusal.Verdict != preflight.No || suggested):
 				t.Errorf("%s, HA %s: the refusal is %+v, and the answer\n%s", network.name, ha.name, refusal, text)
-			case refuse && !slices.ContainsFunc(asked.Advice(), func(a string) bool { return strings.Contains(a, "disarm HA") }):
+			case refuse && !slices.ContainsFunc(asked.Tips(), func(a preflight.Tip) bool { return strings.Contains(a.Text, "disarm HA") }):
 				t.Errorf("%s, HA %s: the answer has no other way\n%s", network.name, ha.name, text)
 			case !refuse && !strings.Contains(network.name, "down") && (refusal != nil || !suggested):
 				t.Errorf("%s, HA %s: the refusal is %+v, and the answer\n%s", network.name, ha.name, refusal, text)

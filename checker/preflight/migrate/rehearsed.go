@@ -80,4 +80,4 @@ func (c *Case) rehearsed() *Result {
 }
 
 // when returns "the rehearsal of 2 Jan".
-func (r *Result) when() string { return "the rehearsal of " + r.At.UTC().Format("2 Jan") }
+func (r *Result) when() string { return "the rehearsal of " + r.At.Local().Format("2 Jan") }

@@ -140,7 +140,7 @@ func (c *Case) checkFailures(a *Answer, targets []string) {
 	if f.Target != "" {
 		text += " to " + f.Target
 	}
-	text += fmt.Sprintf(" failed (guest %s, %s)", f.Guest, f.At.UTC().Format("2 Jan 15:04 UTC"))
+	text += fmt.Sprintf(" failed (guest %s, %s)", f.Guest, f.At.Local().Format("2 Jan 15:04 MST"))
 	if f.Reason != "" {
 		text += ": " + strings.TrimRight(f.Reason, ".!")
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -14,10 +13,8 @@ import (
 
 // The most rows of the tables in the text. JSON has all.
 const (
-	shownJobs  = 4
-	shownSteps = 6
-
-	// shownGuests counts for those that move, and again for those that stay.
+	shownJobs   = 4
+	shownSteps  = 6
 	shownGuests = 8
 )
 
@@ -31,7 +28,7 @@ func (a *Answer) Word() string {
 		return "LIMIT"
 	}
 
-	return []string{"YES", "YES, BUT", "NO", "UNKNOWN"}[a.Verdict]
+	return a.Answer.Word()
 }
 
 // Write prints the answer for people.
@@ -41,38 +38,23 @@ func (a *Answer) Write(w io.Writer) error {
 		middle = a.stepLines()
 	}
 
-	var paragraphs []string
-	for _, lines := range [][]string{{a.Word() + "  " + a.Headline, a.Reason}, a.guestLines(), a.wayLines(), middle, a.checkLines(), a.adviceLines()} {
-		for i, line := range lines {
-			lines[i] = strings.TrimRight(strings.ReplaceAll(format.Plain(line), "\n", " "), " ")
-		}
-		if len(lines) > 0 {
-			paragraphs = append(paragraphs, strings.Join(lines, "\n")+"\n")
-		}
-	}
+	head := slices.Concat([]string{a.Word() + "  " + a.Headline}, a.NotMoved(), []string{a.Reason})
 
-	_, err := io.WriteString(w, strings.Join(paragraphs, "\n"))
-
-	return err
+	return preflight.WriteParagraphs(w, head, preflight.TipLines(a.Tips()), a.guestLines(), a.wayLines(), middle, a.checkLines())
 }
 
-// shown returns the guests that a table has room for: first some that move, and then some that stay.
-func (a *Answer) shown() (moves []Move) {
-	for _, stays := range []bool{false, true} {
-		same := slices.DeleteFunc(slices.Clone(a.Moves), func(m Move) bool { return (m.To == "") != stays })
-		if !a.All {
-			same = same[:min(len(same), shownGuests)]
-		}
-		moves = append(moves, same...)
-	}
+// NotMoved says what happens to the guests that cannot migrate.
+func (a *Answer) NotMoved() []string { return a.notMoved }
 
-	return moves
-}
-
-// GuestTable returns a heading and a row for each of the first guests, and how many it has left out.
+// GuestTable returns a heading and a row for each of the first guests that move, and how many it has left out. With All, it
+// has the others, too.
 func (a *Answer) GuestTable() (rows [][]string, more int) {
-	if len(a.Moves) == 0 {
+	listed := slices.DeleteFunc(slices.Clone(a.Moves), func(m Move) bool { return m.To == "" && !a.All })
+	if len(listed) == 0 {
 		return nil, 0
+	}
+	if !a.All {
+		more = max(len(listed)-shownGuests, 0)
 	}
 
 	size := func(bytes int64, none string) string {
@@ -84,7 +66,7 @@ func (a *Answer) GuestTable() (rows [][]string, more int) {
 	}
 
 	rows = [][]string{{"guest", "from", "to", "memory", "disks to copy", "time", ""}}
-	for _, m := range a.shown() {
+	for _, m := range listed[:len(listed)-more] {
 		if m.To == "" {
 			rows = append(rows, []string{m.ID, m.Node, "-", size(m.Memory, "?"), "", "", "X  " + m.Obstacle.String()})
 			continue
@@ -97,7 +79,7 @@ func (a *Answer) GuestTable() (rows [][]string, more int) {
 		rows = append(rows, []string{m.ID, m.Node, m.To, size(m.Memory, "?"), size(m.Copy, "-"), took, m.how()})
 	}
 
-	return rows, len(a.Moves) - len(rows) + 1
+	return rows, more
 }
 
 // how words the way in which a guest moves.
@@ -171,7 +153,7 @@ func (a *Answer) jobLines() []string {
 			margin += "  ! " + harm
 		}
 
-		rows = append(rows, row(j.Start.UTC().Format("_2 Jan 15:04 UTC"), j.what(), rate, margin))
+		rows = append(rows, row(j.Start.Local().Format("_2 Jan 15:04 MST"), j.what(), rate, margin))
 	}
 
 	return format.Table(rows, columnGap)
@@ -270,50 +252,38 @@ func (a *Answer) checkLines() []string {
 	return format.Table(rows, 2)
 }
 
-// tip is a sentence, or the label of a command or setting that can be copied.
-type tip struct{ text, command string }
-
-// tips returns how to set the limit, the commands, and how to find a better limit.
-func (a *Answer) tips() (tips []tip) {
+// Tips returns how to set the limit, the commands, and how to find a better limit.
+func (a *Answer) Tips() (tips []preflight.Tip) {
 	if a.Limit > 0 {
 		switch t := a.traffic; {
 		case t.unknown:
-			tips = append(tips, tip{text: "The limit applies to each migration. Divide the next value by the number that HA runs at once (max_workers)."})
+			tips = append(tips, preflight.Tip{Text: "The limit applies to each migration. Divide the next value by the number that HA runs at once (max_workers)."})
 		case t.most > 1:
-			tips = append(tips, tip{text: fmt.Sprintf("HA migrates up to %d at once (max_workers), which share the limit. Set it, and ask again.", t.most)})
+			tips = append(tips, preflight.Tip{Text: fmt.Sprintf("HA migrates up to %d at once (max_workers), which share the limit. Set it, and ask again.", t.most)})
 		}
-		tips = append(tips, tip{"In datacenter.cfg", fmt.Sprintf("bwlimit: migration=%d", int64(cmp.Or(a.DatacenterLimit, a.Limit)))})
+		tips = append(tips, preflight.Tip{Text: "In datacenter.cfg", Command: fmt.Sprintf("bwlimit: migration=%d", int64(cmp.Or(a.DatacenterLimit, a.Limit)))})
+	}
+
+	if a.Limit > 0 && a.traffic.workers > 0 && !a.All { // The guests of HA wait for that, so it is the one way on.
+		return tips
 	}
 
 	if len(a.Commands) > 1 {
-		tips = append(tips, tip{text: "Run one line after the other."})
+		tips = append(tips, preflight.Tip{Text: "Run one line after the other."})
 	}
 	for _, c := range a.Commands {
-		tips = append(tips, tip{c.Label(), c.Command})
+		tips = append(tips, preflight.Tip{Text: c.Label(), Command: c.Command})
 		if c.Node == "" {
-			tips = append(tips, tip{text: "These requests return at once. 'ha-manager status' shows when the guests have arrived."})
+			tips = append(tips, preflight.Tip{Text: "These requests return at once. 'ha-manager status' shows when the guests have arrived."})
 		}
 	}
 
-	if a.Next != "" {
-		tips = append(tips, tip{"To measure it", a.Next})
+	if a.Next != "" && (a.Limit == 0 || a.All) {
+		tips = append(tips, preflight.Tip{Text: "To measure it", Command: a.Next})
 	}
 	if a.Instead != "" {
-		tips = append(tips, tip{text: a.Instead})
+		tips = append(tips, preflight.Tip{Text: a.Instead})
 	}
 
 	return tips
-}
-
-// adviceLines returns the tips, with their commands in one column.
-func (a *Answer) adviceLines() (lines []string) {
-	for _, t := range a.tips() {
-		if t.command == "" {
-			lines = append(lines, t.text)
-		} else {
-			lines = append(lines, fmt.Sprintf("%-19s %s", t.text+":", t.command))
-		}
-	}
-
-	return lines
 }

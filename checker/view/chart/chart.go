@@ -8,7 +8,6 @@ import (
 	_ "embed"
 	"fmt"
 	"html/template"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/view"
 )
@@ -30,23 +29,4 @@ func Mark(m view.Mark, size, x float64) template.HTML {
 	}[m]
 	return template.HTML(fmt.Sprintf(`<svg class="mark" x="%g" width="%g" height="%g" viewBox="0 0 16 16" role="img" aria-label="%s"><path fill-rule="evenodd" d="%s"/></svg>`,
 		x, size, size, m, shape))
-}
-
-// Votes draws the votes of a side, and a line after those that quorum needs.
-func Votes(s view.Side) template.HTML {
-	const width, most = 320, 44
-	n := max(s.Expected, s.Votes, 1)
-	each := (n + width - 1) / width // votes in a cell
-	cell := min(most, width/float64(n)*float64(each))
-	var b strings.Builder
-	fmt.Fprintf(&b, `<svg width="%d" height="30" role="img" aria-label="%d of %d votes, %d needed">`, width, s.Votes, n, s.Needed)
-	for i := range n / each {
-		class := "here"
-		if i*each >= s.Votes {
-			class = "gone"
-		}
-		fmt.Fprintf(&b, `<g class="%s"><rect x="%.1f" y="1" width="%.1f" height="28"/></g>`, class, float64(i)*cell+1, max(1, cell-3))
-	}
-	fmt.Fprintf(&b, `<path class="need" d="M%.1f -4v38"/></svg>`, float64(s.Needed/each)*cell-.5)
-	return template.HTML(b.String())
 }

@@ -83,11 +83,3 @@ func TestTimeline(t *testing.T) {
 		t.Errorf("without bars: %s", svg)
 	}
 }
-
-func TestVotes(t *testing.T) {
-	svg := chart.Votes(view.Side{Votes: 2, Needed: 3, Expected: 5})
-	titles(t, svg)
-	if here, gone := strings.Count(string(svg), `class="here"`), strings.Count(string(svg), `class="gone"`); here != 2 || gone != 3 {
-		t.Errorf("%d votes here, %d gone", here, gone)
-	}
-}

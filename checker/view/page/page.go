@@ -76,7 +76,6 @@ func New(text string) *template.Template {
 		"incident":    incidentURL,
 		"count":       format.Count,
 		"worst":       func(m view.Matrix, node uint32) []view.Path { p := m.From(node); return p[:min(len(p), maxRows)] },
-		"votes":       chart.Votes,
 		"device":      view.Device,
 		"sentence":    view.Sentence,
 		"counting":    counting,

@@ -31,14 +31,7 @@ func (p *printer) resetCost() {
 	if resets != view.ResetsExpected {
 		return
 	}
-	text := listNodes(t.Resets)
-	if t.In != nil {
-		text += ", in " + until(*t.In)
-	}
-	text += fmt.Sprintf("; guests on them: %d, starting again elsewhere: %d", t.Guests, t.Restarts) + t.Caveats()
-	if t.Stuck > 0 {
-		text += fmt.Sprintf(", unable to start elsewhere: %d", t.Stuck)
-	}
+	text := t.String()
 	if !t.Complete {
 		text += " (the list of guests is incomplete)"
 	}
@@ -85,10 +78,9 @@ func (p *printer) fence() {
 		if n.Counting != checker.Yes {
 			continue
 		}
-		line := "counts down"
-		if n.Reset != nil {
-			line = "will be fenced in " + until(*n.Reset)
-		}
+		fence := checker.Fence(checker.Subject{}, n.Reset, false)
+
+		line := fence.String()
 		if n.Deadline != nil && *n.Deadline > 0 {
 			line += ", repair within " + format.Whole(n.Deadline.Duration().Truncate(time.Second))
 		}

@@ -22,7 +22,7 @@ func TestResetCostUnknown(t *testing.T) {
 		{"no node is armed", checker.No, checker.ResetCost{Complete: true}, "are not armed", "unknown"},
 		{"armed nodes unknown", checker.Unknown, checker.ResetCost{}, "whether these nodes are armed and would be fenced: b1", "are not armed"},
 		{"guests unknown", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}}, "(the list of guests is incomplete)", "are not armed"},
-		{"guests known", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "guests on them: 2", "incomplete"},
+		{"guests known", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "2 guests go down", "incomplete"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := checker.Report{

@@ -149,7 +149,10 @@ func (p *printer) outcome() {
 		if part.Local {
 			here = " (here)"
 		}
-		p.wrap(fmt.Sprintf("          %-10s", part.Basis), listNodes(part.Nodes)+here+" "+o.Verb(part)+": "+part.Reason)
+
+		s := o.Quorum(part)
+		s.Who.Name = checker.ListAllNodes(part.Nodes) + here
+		p.wrap(fmt.Sprintf("          %-10s", part.Basis), s.String()+": "+part.Reason)
 	}
 }
 
@@ -379,14 +382,4 @@ func (p *printer) forecast() {
 		text += fmt.Sprintf(" (made %s ago)", format.Time(age))
 	}
 	p.wrap("FORECAST  ", text)
-}
-
-// listNodes names all nodes, however many they are: "a1, a2 and b1".
-func listNodes(nodes []checker.NodeRef) string {
-	names := make([]string, len(nodes))
-	for i, n := range nodes {
-		names[i] = n.Name
-	}
-
-	return format.List(names)
 }

@@ -97,3 +97,15 @@ function describe(event) {
   if (title) document.getElementById("pointed").textContent = title.textContent;
 }
 for (const kind of ["pointerover", "focusin"]) addEventListener(kind, describe);
+
+// copy puts the command beside a button on the clipboard. Browsers give the clipboard API only to https and localhost,
+// and an agent is mostly reached by plain http, so this copies a selection.
+function copy(event) {
+  const button = event.target.closest?.("button.copy");
+  if (!button) return;
+
+  getSelection().selectAllChildren(button.previousElementSibling);
+  button.textContent = document.execCommand("copy") ? "Copied" : "Selected";
+}
+document.documentElement.classList.add("scripted");
+addEventListener("click", copy);

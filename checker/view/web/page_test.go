@@ -19,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -73,6 +74,7 @@ func refuse(_ context.Context, q Question) (*Verdict, error) {
 
 	return &Verdict{
 		Mark:     view.Critical,
+		Word:     "NO",
 		Headline: "Do not do that.",
 		Reason:   "Then the others keep quorum only through a link that loses packets.",
 		Checks: []Check{
@@ -80,7 +82,7 @@ func refuse(_ context.Context, q Question) (*Verdict, error) {
 			{view.Fine, "margin", "The margin was at least 97 % in the last 10 min."},
 			{"", "guests", "They run 8 guests."},
 		},
-		Advice: []string{"Repair first: link 0.", "Next: `ha-manager crm-command node-maintenance enable a1`"},
+		Tips: []preflight.Tip{{Text: "Repair first: link 0."}, {Text: "Next", Command: "ha-manager crm-command node-maintenance enable a1"}},
 	}, nil
 }
 

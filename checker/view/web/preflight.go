@@ -17,11 +17,13 @@ type Question preflight.Question
 // Verdict is the answer to a Question.
 type Verdict struct {
 	Mark     view.Mark // Fine is yes, Warning yes with a condition, Critical no.
+	Word     string    // is the same as the command prints
 	Headline string
+	NotMoved []string
 	Reason   string
 	Checks   []Check
-	Advice   []string // has sentences; commands are between backquotes
-	Incident string   // is the key of the open incident that stands in the way; may be empty
+	Tips     []preflight.Tip
+	Incident string // is the key of the open incident that stands in the way; may be empty
 
 	// Guests is a table with a heading, or nil. It leaves out MoreGuests.
 	Guests     [][]string
@@ -76,11 +78,6 @@ func (q Question) query() string { return preflight.Query(preflight.Question(q))
 
 // Command returns the command line that asks the same question.
 func (p preflightPage) Command() string { return preflight.Command(preflight.Question(p.Question)) }
-
-// Word returns the verdict as the beginning of the heading.
-func (p preflightPage) Word() string {
-	return map[view.Mark]string{view.Fine: "Yes.", view.Warning: "With care.", view.Critical: "No.", view.Unknown: "Unknown."}[p.Verdict.Mark]
-}
 
 // Obstacle returns the link to the incident that stands in the way, or "".
 func (p preflightPage) Obstacle() string {

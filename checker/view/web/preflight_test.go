@@ -36,7 +36,7 @@ func TestPreflight(t *testing.T) {
 		"link=1&at=a2":     "quorumwatch preflight link 1 a2<",
 		"from=a&to=b":      "quorumwatch preflight migrate a b<",
 		"site=Bob%27s+dc":  `quorumwatch preflight site 'Bob'\''s dc'<`,
-		"device=stop":      "No. Do not do that.",
+		"device=stop":      "NO: Do not do that.",
 		"site=nowhere":     `No site is named "nowhere"`,
 		"site=a&stop=b1":   "ask one at a time",
 		"link=0&link=1":    "ask one at a time",

@@ -29,7 +29,7 @@ func TestWhatIf(t *testing.T) {
 		WhatIf: whatIf(rep, 1), Preflight: refuse, Token: func() time.Duration { return 3 * time.Second },
 	})
 	for query, want := range map[string][]string{
-		"":                             {"<h1>CHANGE. The cluster has weak points.</h1>", "<b>site a</b>: NO QUORUM", "<b>a QDevice at a separate site</b>: fixes", `href="whatif?fail=site&#43;b"`},
+		"":                             {"<h1>NEEDS A CHANGE. The cluster has weak points.</h1>", "<b>site a</b>: NO QUORUM", "<b>a QDevice at a separate site</b>: fixes", `href="whatif?fail=site&#43;b"`},
 		"fail=site+b":                  {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 are fenced.", "CHANGE. The cluster has weak points."},
 		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings: 16 guests go down, and none restarts.", "With the changed settings: 8 guests go down; HA"},
 		"token=8000":                   {`<td class="changed">8.25 s`, "The change neither adds nor fixes a weak point.", `<td class="changed">20.1 s`, "quorumwatch plan --set totem.token=8000"},
@@ -152,7 +152,7 @@ func TestWhatIfReserve(t *testing.T) {
 	}{
 		"holds": {checker.Reserve{Holds: checker.Yes}, view.Fine, "GOOD. The cluster", "guests go down"},
 		"fits nowhere": {
-			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "but not for all guests", "vm:104 fits nowhere else",
+			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "but not for all guests", "vm:104 cannot restart on another node",
 		},
 		"a storage fails too": {
 			checker.Reserve{Holds: checker.No, Hanging: 3}, view.Warning, "but not for all guests", "3 guests on the other nodes hang",

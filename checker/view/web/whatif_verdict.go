@@ -55,7 +55,7 @@ func (q question) Verdict() *planVerdict {
 	case answer == whatif.Good:
 		v.Mark, v.Title = v.Reserve.Mark, "GOOD for quorum, but not for all guests."
 	case answer == whatif.Change:
-		v.Mark, v.Title = view.Warning, "CHANGE. "+isWeak+"."
+		v.Mark, v.Title = view.Warning, "NEEDS A CHANGE. "+isWeak+"."
 	case answer == whatif.Bad:
 		v.Mark, v.Title = view.Critical, "BAD. "+isWeak+", and no tested change helps."
 	default:

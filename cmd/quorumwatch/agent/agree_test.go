@@ -140,7 +140,7 @@ func TestOneOutage(t *testing.T) {
 func (w *world) expectNoResets(r *checker.Report) {
 	w.t.Helper()
 
-	if steps := view.New(r).Steps; steps[len(steps)-1].When != "never" {
+	if steps := view.New(r).Steps; r.Outcome == nil && steps[len(steps)-1].When != "never" {
 		w.t.Errorf("the page: %+v", steps[len(steps)-1])
 	}
 	for _, f := range r.Standing.Next {

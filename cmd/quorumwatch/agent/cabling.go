@@ -94,6 +94,23 @@ func (h *hostFacts) readCabling(p *plan, ends []netdev.End) ([]nic.Interface, *c
 	cabling.Switches = uplinks(ring, p.config.Nodes)
 	cabling.Faults = h.speeds.faults(ring)
 	cabling.Users = linkUsers(ring, storage, ends)
+	cabling.LinkPorts = linkPorts(ring)
 
 	return ring, cabling
+}
+
+// linkPorts names the only physical port of each link, or else its interface. A link with several interfaces has no name.
+func linkPorts(ring []nic.Interface) map[int]string {
+	names := map[int]string{}
+	for _, i := range ring {
+		switch {
+		case len(i.Also) > 0:
+		case len(i.Ports) == 1:
+			names[i.Link] = i.Ports[0].Name
+		default:
+			names[i.Link] = i.Name
+		}
+	}
+
+	return names
 }

@@ -111,7 +111,7 @@ func TestReserve(t *testing.T) {
 		expect(0, checker.Yes, "the cluster survives", "need 8 GiB", "1 starts from a replica that is 3 days old")
 
 		files["b1"].noBridge.Store(true)
-		expect(20*time.Second, checker.No, "quorum survives", "but 1 guest of", "fits nowhere else", "info low-reserve", "b1 has no bridge vmbr7")
+		expect(20*time.Second, checker.No, "quorum survives", "but 1 guest of", "cannot restart on another node", "info low-reserve", "b1 has no bridge vmbr7")
 
 		files["b1"].noBridge.Store(false)
 		files["b2"].availableGiB.Store(6)

@@ -37,9 +37,7 @@ func TestMessagesNameTheLinkThatDiedFirst(t *testing.T) {
 					}
 				}
 				for _, m := range w.Messages() {
-					_, next, _ := strings.Cut(m.Text, "Next: ")
-					next, _, _ = strings.Cut(next, "\n")
-					wantWords(t, next, "link 0, which has "+since)
+					wantWords(t, strings.ReplaceAll(m.Text, "Repair", "repair"), "repair link 0, which has "+since)
 				}
 
 				// The repair of that link alone brings the other site back.

@@ -22,6 +22,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/anonymous"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 const guestSecret = "quokka"
@@ -39,9 +40,10 @@ func (p namedGuests) Latest() proxmox.Snapshot {
 	now, left := time.Now(), p.left.Load()
 	s := proxmox.Snapshot{
 		At: now, View: "a1", Standalone: proxmox.No, ClusterName: p.c.conf.ClusterName, Quorate: proxmox.Yes,
-		HA:       proxmox.HA{State: proxmox.HAArmed, Master: "a1", CRMStamp: now},
-		Views:    []proxmox.View{{Source: proxmox.FromFiles, Node: "a1", Quorate: proxmox.Yes}},
-		Watchdog: proxmox.Watchdog{Active: proxmox.Yes, Mux: proxmox.Yes},
+		HA:        proxmox.HA{State: proxmox.HAArmed, Master: "a1", CRMStamp: now},
+		Views:     []proxmox.View{{Source: proxmox.FromFiles, Node: "a1", Quorate: proxmox.Yes}},
+		Watchdog:  proxmox.Watchdog{Active: proxmox.Yes, Mux: proxmox.Yes},
+		Placement: &placement.Cluster{},
 	}
 	for part := range proxmox.PartCount {
 		s.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: now, View: "a1"}
@@ -63,6 +65,12 @@ func (p namedGuests) Latest() proxmox.Snapshot {
 		s.HA.LRMs = append(s.HA.LRMs, proxmox.LRM{Node: n.Name, State: "active", Mode: "active", Stamp: stamp, Lock: stamp, Active: 1})
 		s.Guests = append(s.Guests, g)
 		s.Services = append(s.Services, proxmox.Service{SID: g.SID(), Node: g.Node, State: "started"})
+
+		// No guest can move, so preflight names them.
+		stuck := &placement.Needs{Move: placement.Reach{Limit: placement.Device}}
+		s.Placement.Nodes = append(s.Placement.Nodes, placement.Node{Name: n.Name, Away: away})
+		s.Placement.Guests = append(s.Placement.Guests, placement.Group{Node: g.Node, Needs: stuck, IDs: []string{g.SID()}})
+		s.Placement.Demands = append(s.Placement.Demands, placement.Demand{ID: g.SID(), Name: g.Name})
 	}
 	return s
 }
@@ -75,7 +83,7 @@ func guestRequests() (all []string) {
 	}
 
 	for _, path := range paths {
-		for _, query := range []string{"", "format=text", "format=html", "incident=last", "incident=last&format=html&cost=true", "from=a1&to=b1&stop=a2"} {
+		for _, query := range []string{"", "format=text", "format=html", "incident=last", "incident=last&format=html&cost=true", "from=a1&to=b1&stop=a2", "stop=a2", "from=a1&to=b1"} {
 			all = append(all, path+"?"+query)
 		}
 	}
@@ -132,7 +140,7 @@ func TestGuestsOnlyForRoot(t *testing.T) {
 			}
 		}
 
-		look("before the cut")
+		look("before the cut", "/api/v1/report", "/preflight")
 		c.cut(notB, siteB, 0, true)
 		left.Store(new(time.Now()))
 		c.pass(20 * time.Second)

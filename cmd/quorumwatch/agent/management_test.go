@@ -59,8 +59,8 @@ func TestOffOrCutOff(t *testing.T) {
 	}{
 		"they answer": {
 			func(*simulation.ManagementPath) {},
-			[]string{"lost contact with site b, which still runs", "Fault: site b runs, but is cut off", "b1 and b2 still run", "!power"},
-			[]string{"site b runs, but is cut off", "repair the line between sites a and b", "!power", "!down or"},
+			[]string{"lost contact with site b, which still runs", "b1 and b2 still run", "!power"},
+			[]string{"site b runs, but is cut off", "repair the network between sites a and b", "!power", "!down or"},
 		},
 		"one answers": {
 			func(p *simulation.ManagementPath) { p.Node %= 4 },

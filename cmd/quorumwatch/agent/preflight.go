@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/anonymous"
 )
 
 // preflighter answers the questions of the page as the command preflight does. It runs no tool, so it does not ask Ceph,
@@ -36,7 +38,7 @@ func (a preflighter) ask(ctx context.Context, q web.Question) (*web.Verdict, err
 		return nil, err
 	}
 
-	state, err := preflight.FromReport(c, r, time.Now())
+	state, err := preflight.FromReport(c, forReader(ctx, r), time.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +66,7 @@ func (a preflighter) askMigration(ctx context.Context, q web.Question) (*web.Ver
 		return nil, err
 	}
 
-	c, err := migrate.New(r, facts, q.From, q.To, time.Now())
+	c, err := migrate.New(forReader(ctx, r), facts, q.From, q.To, time.Now())
 	if err == nil {
 		err = c.Select(q.Guests)
 	}
@@ -76,10 +78,19 @@ func (a preflighter) askMigration(ctx context.Context, q web.Question) (*web.Ver
 	answer.Checks = answer.Evidence()
 
 	v := verdictOf(&answer.Answer)
-	v.Advice = answer.Advice()
+	v.Word, v.NotMoved, v.Tips = answer.Word(), answer.NotMoved(), answer.Tips()
 	v.Guests, v.MoreGuests = answer.GuestTable()
 
 	return v, nil
+}
+
+// forReader returns what the reader of a page may see of a report.
+func forReader(ctx context.Context, r *checker.Report) *checker.Report {
+	if anonymous.Is(ctx) {
+		return r.WithoutGuestNames()
+	}
+
+	return r
 }
 
 // token returns totem.token as corosync.conf has it, or its default; 0 before the file has been read.
@@ -111,33 +122,14 @@ func verdictOf(a *preflight.Answer) *web.Verdict {
 	}
 
 	v := &web.Verdict{Mark: verdicts[a.Verdict], Headline: a.Headline, Reason: a.Reason, Incident: a.Incident}
+	a.Page = "" // The page has its own link.
+	v.Word, v.NotMoved, v.Tips = a.Word(), a.NotMoved(), a.Tips()
 	for _, c := range a.Checks {
 		v.Checks = append(v.Checks, web.Check{Mark: marks[c.Mark], Topic: c.Topic, Text: c.Text})
 	}
 
-	if len(a.MustHold) > 0 {
-		v.Advice = append(v.Advice, a.Dependence())
-	}
-	if a.Repair != "" {
-		v.Advice = append(v.Advice, "Repair first: "+a.Repair+".")
-	}
-	if len(a.Stays) > 0 {
-		v.Advice = append(v.Advice, a.Staying())
-	}
-	if a.First != "" {
-		v.Advice = append(v.Advice, "First, and then ask again: "+a.First)
-	}
-	for _, c := range a.Commands {
-		v.Advice = append(v.Advice, c.Label()+": `"+c.Command+"`")
-	}
-	if a.Next != "" {
-		v.Advice = append(v.Advice, "Next: `"+a.Next+"`")
-	}
-	if a.Afterwards != "" {
-		v.Advice = append(v.Advice, "Afterwards: `"+a.Afterwards+"`")
-	}
 	for i, step := range a.Steps {
-		v.Advice = append(v.Advice, fmt.Sprintf("Step %d (%s). %s: `%s`", i+1, step.Way, step.Text, step.Command))
+		v.Tips = append(v.Tips, preflight.Tip{Text: fmt.Sprintf("Step %d (%s). %s", i+1, step.Way, step.Text), Command: step.Command})
 	}
 
 	return v

@@ -160,7 +160,7 @@ func TestLongerRoute(t *testing.T) {
 		}
 
 		c.pass(10 * time.Second)
-		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "delays Corosync's packets: they wait 300 ms") {
+		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "delays packets: they wait 300 ms") {
 			t.Errorf("no queue:\n%s", timelines(r))
 		}
 	})
@@ -257,7 +257,7 @@ func (q queueCourse) judge(r *checker.Report, since time.Duration) string {
 		return fmt.Sprintf("%d incidents", len(r.Incidents))
 	}
 
-	key, says := "3", "the line between sites a and b is full"
+	key, says := "3", "the network between sites a and b is full"
 	if q.atPort {
 		key, says = "2", "a2's port ens1.7 is full"
 	}

@@ -55,7 +55,7 @@ func TestEmergencyStep(t *testing.T) {
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 		w.lines(40*time.Second, jittery(0.15))
 		w.lines(4*time.Second, jittery(0.15), dead)
-		if w.sent("is too bad for HA") == nil {
+		if w.sent("is too unreliable for HA") == nil {
 			t.Fatal("there is no page")
 		}
 
@@ -142,8 +142,8 @@ func TestFullLastLink(t *testing.T) {
 			w.idle(time.Second)
 			for _, node := range allFour {
 				s := w.Report(node).Standing
-				if steps, _ := checker.InstructionLines(s.Instruction, s.Advice.String()); s.Instruction.Action == incident.ActionRelieveRing {
-					if asked++; !strings.HasPrefix(steps[0], "1. Stop or limit the backup of guest 100") {
+				if steps := checker.WordingOf(s.Instruction, s.Advice.String()).Sentences(); s.Instruction.Action == incident.ActionRelieveRing {
+					if asked++; !strings.HasPrefix(steps[0].Text, "1. Stop or limit the backup of guest 100") {
 						t.Fatalf("node %d: %s", node, s.Advice)
 					}
 				}

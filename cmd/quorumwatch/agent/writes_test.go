@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
@@ -100,17 +101,17 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 
 		const foreseen = "if link 1 fails, all four nodes may be fenced"
 		w.everyNodeHas(checker.AtRisk, foreseen)
-		if m := w.sent(foreseen); m == nil || m.Critical || !strings.Contains(m.Text, "set the timers for a bad line") || strings.Contains(m.Text, "none yet") {
+		if m := w.sent(format.Capital(foreseen)); m == nil || m.Critical || !strings.Contains(m.Text, "let HA tolerate it. This prints the commands:\n   quorumwatch advise\n") {
 			t.Errorf("the warning is %+v", m)
 		}
 		if a, text := w.ask(1, preflight.Question{Link: "1"}); a.Verdict != preflight.No || !strings.Contains(text, "may be fenced") {
 			t.Errorf("preflight link 1: %s", text)
 		}
 
-		const paged = "all four nodes may be fenced: link 1 is down, and the line between sites a and b on link 0 is too bad for HA"
+		const paged = "all four nodes may be fenced: link 1 is down, and link 0 between sites a and b is too unreliable for HA"
 		w.lines(6*time.Second, jittery(0.12), simnet.Link{Down: true})
 		w.everyNodeHas(checker.NotSafe, paged)
-		if m := w.sent(paged); m == nil || !m.Critical || !strings.Contains(m.Text, "At once, repair link 1") || strings.Contains(m.Text, "cmapctl") {
+		if m := w.sent("All four nodes may be fenced\nLink 1 is down, and link 0 between sites a and b is too unreliable for HA."); m == nil || !m.Critical || !strings.Contains(m.Text, "At once, repair link 1") || strings.Contains(m.Text, "cmapctl") {
 			t.Errorf("the page is %+v", m)
 		}
 

@@ -18,7 +18,7 @@ const day = 24 * time.Hour
 // night returns two o'clock on a day of the month of twoBadLines.
 func night(n int) time.Time { return tomorrow.Truncate(day).Add(time.Duration(n)*day + 2*time.Hour) }
 
-// twoBadLines is a month of a1. The line to site b loses packets on three nights, and costs tokens in the worst one. The path
+// twoBadLines is a month of a1. The network to site b loses packets on three nights, and costs tokens in the worst one. The path
 // to a2 is slow on one night, loses a little on another, and is cut once. The agent of a2 also stops twice for an update.
 func twoBadLines(t *testing.T) *world {
 	w := newWorld(t, t.TempDir(), night(20))

@@ -181,9 +181,9 @@ func (w *world) history(s history.Series, from, to time.Time, step time.Duration
 // begin opens an incident of the line between the sites.
 func (w *world) begin(key string) *checker.Incident {
 	w.open = append(w.open, checker.Incident{
-		Key: key, Title: format.TextOf("the line between sites a and b is down"), Cause: incident.Cut,
+		Key: key, Title: format.TextOf("the network between sites a and b is down"), Cause: incident.Cut,
 		Fault: incident.Fault{
-			Text: format.TextOf("the line between sites a and b is down"), Past: format.TextOf("the line between sites a and b was down"),
+			Text: format.TextOf("the network between sites a and b is down"), Past: format.TextOf("the network between sites a and b was down"),
 		},
 		Place: incident.Place{Side: []uint32{3, 4}}, Severity: checker.Warning, Worst: checker.Warning,
 		Since: w.now, Opened: w.now, Timeline: []incident.Event{{At: w.now, What: "first sign"}},

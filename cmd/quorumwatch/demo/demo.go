@@ -38,7 +38,7 @@ type Config struct {
 	Device    bool   // two sites and a quorum device, in place of three sites
 	Tour      bool   // three sites with a filled month, messages, a cure and an end
 	Room      bool   // that tour with three nodes in one room
-	Worsening bool   // a tour in which a line gets worse, until it is too bad for HA
+	Worsening bool   // a tour in which a line gets worse, until it is too unreliable for HA
 	Night     bool   // a tour of one bad night, without the recommended timers and with them
 	Listen    []string
 	Log       zerolog.Logger // of all agents
@@ -146,6 +146,7 @@ func (d *Demo) configure(n *simulation.Node) {
 
 	// Each link, the device's path and the guests have a port of their own.
 	c.Cabling = &checker.Cabling{DeviceKnown: d.config.Device, Users: &checker.LinkUsers{StorageKnown: true}}
+	c.Cabling.LinkPorts = map[int]string{0: "eno0", 1: "eno1"}
 	c.Migration = func(f *migrate.Facts) { d.inventWays(f, n.Node) }
 	if ring := c.LocalAddrs; d.stage.migration.IsValid() {
 		c.LocalAddrs = func() ([]netip.Addr, error) {

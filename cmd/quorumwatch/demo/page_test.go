@@ -26,7 +26,7 @@ func TestPage(t *testing.T) {
 			{14, "/whatif", []string{"now 3000"}},
 			{40, "/", []string{">! At risk – demo<", "no answer"}},
 			{40, "/part/whatif?device=192.0.2.77", []string{"CHANGE. The changed cluster", "Repair this first", "the vote of the QDevice"}},
-			{40, "/preflight?site=b", []string{"No. Do not stop site b.", "Repair first", `href="incident/`}},
+			{40, "/preflight?site=b", []string{"NO: Do not stop site b.", "Repair first", `href="incident/`}},
 			{65, "/", []string{">✕ Not safe – demo<", `class="site lost"`, `class="site unheard"`, "From the cut to the fence"}},
 			{65, "/nodes/b1/", []string{"seen by <b>b1</b>", `href="/nodes/a1/"`, "<b>Has quorum:</b> <span>3 of 5 votes"}},
 		} {

@@ -37,11 +37,11 @@ func roomPlot() plot {
 func sitesPlot() plot {
 	return plot{
 		cutOff: []string{"pve3", "pve4"},
-		cut:    "the line to site south fails",
+		cut:    "the network to site south fails",
 		back:   "the line is back, before pve3 and pve4 are fenced",
 
 		lossy:     []string{"pve5"},
-		loses:     "the line to site witness begins to lose 1 % of the packets",
+		loses:     "the network to site witness begins to lose 1 % of the packets",
 		tolerated: "Corosync is safe, but the line still loses packets: it stays yellow",
 		repaired:  "the provider repairs the line",
 	}

@@ -64,7 +64,7 @@ func (d *Demo) hasWarned() bool { return d.inbox.has(checker.Warning) }
 
 func (d *Demo) hasPaged() bool { return d.inbox.has(checker.Critical) }
 
-// foreseesFence reports whether the node that is shown knows that a link is too bad for HA.
+// foreseesFence reports whether the node that is shown knows that a link is too unreliable for HA.
 func (d *Demo) foreseesFence() bool {
 	r := d.Report()
 	return r != nil && slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return !i.Effect(incident.EffectMayFence).IsZero() })

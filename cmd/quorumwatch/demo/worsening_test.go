@@ -31,12 +31,12 @@ var sights = []sight{
 	{ends: checker.Safe, shows: []string{"All 5 nodes reach each other"}, exact: true},
 	{
 		ends: checker.AtRisk, exact: true,
-		shows: []string{"At risk. The line to site b on link 0 jitters", "usually 6.0 ms, and have grown"},
-		sends: []string{"[warning] demo: the line to site b on link 0 jitters"},
+		shows: []string{"At risk. Link 0 to site b jitters", "usually 6.0 ms, and have grown"},
+		sends: []string{"[warning] demo: link 0 to site b jitters"},
 	},
 	{
 		ends: checker.AtRisk, exact: true,
-		shows: []string{"At risk. The line to site b on link 0 jitters and loses ", "If " + mayBeFenced},
+		shows: []string{"At risk. Link 0 to site b jitters and loses ", "If " + mayBeFenced},
 		sends: []string{"if " + mayBeFenced},
 	},
 	{
@@ -48,7 +48,7 @@ var sights = []sight{
 	{
 		ends:  checker.Safe,
 		shows: []string{"Recovering. The fault ended"},
-		sends: []string{"[over] demo: the line to site b on link 0"},
+		sends: []string{"[over] demo: link 0 to site b"},
 	},
 }
 

@@ -56,10 +56,7 @@ func Sent(now time.Time, receiver int, n alerts.Notification) Message {
 
 	m := Message{
 		At: now, Receiver: receiver, Key: n.Incident.Key, Severity: n.Severity, Clear: n.Clear(),
-		Subject: words.Subject,
-	}
-	for _, fact := range words.Facts {
-		m.Text += fact.Name + ": " + fact.Text + "\n"
+		Subject: words.Subject, Text: words.Body(""),
 	}
 	if n.Report != nil {
 		m.By = n.Report.Node.ID

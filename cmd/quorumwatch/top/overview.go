@@ -156,7 +156,7 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 			for i := range hints {
 				hint := hints[i]
 				if best := p.view.Best; best != nil && best.Key == hint.Key {
-					hint.Steps = []string{hint.Advice}
+					hint.Todo = checker.Wording{Steps: []checker.Step{{Text: hint.Advice}}}
 				}
 				x.trouble(p.report.At, &hint, true, extent{})
 			}
@@ -227,7 +227,7 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 		mark, title = view.Recovering, "Over for "+format.Whole(t.Quiet)+": "+title
 	}
 
-	since := format.Round(now.Sub(t.Since))
+	since := "for " + format.Round(now.Sub(t.Since))
 	room := x.columns - width(since) - 6
 	lines := text.Fold(title, room)
 
@@ -248,19 +248,15 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 	switch {
 	case len(t.Rules) > 0 && x.printed:
 		where, _, _ := strings.Cut(t.Advice, " `")
-		x.wrap("", indent, "Next: "+where)
+		x.wrap("", indent, where)
 		for _, rule := range t.Rules {
 			x.add("", "        %s", rule)
 			x.body[len(x.body)-1].verbatim = true
 		}
 	case selected && t.Advice != "":
-		x.wrap("", indent, "Next: "+t.Advice)
+		x.wrap("", indent, t.Advice)
 	case advised:
-		label := "Next: "
-		for _, line := range t.Steps {
-			x.hang("", indent+label, line)
-			label = pad("", len(label))
-		}
+		x.todo(indent, t.Todo)
 	}
 
 	if t.Muted != "" {
@@ -280,7 +276,7 @@ func (x *screen) margin(r *checker.Report, basis bool) {
 	minute, ten := margins[1], margins[2]
 	mark := alarming(minute.Mark)
 	x.hang(mark, "  "+pad(mark.Sign(), 1)+" Margin  ",
-		fmt.Sprintf("%s: token away for %s allowed, in the last minute", minute.Percent, minute.Wait))
+		fmt.Sprintf("%s: Corosync waited %s allowed, in the last minute", minute.Percent, minute.Wait))
 
 	if basis {
 		x.wrap("", pad("", len("    Margin  ")), fmt.Sprintf("In 10 min: %s. %s", ten.Wait, view.MarginBasis(r)))

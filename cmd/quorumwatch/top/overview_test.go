@@ -42,7 +42,7 @@ func checkWhole(t *testing.T, r *checker.Report) {
 	v := view.New(r)
 	parts := []string{r.Standing.Word(), "quorum: "}
 	if r.Outcome != nil {
-		parts = append(parts, "~ in 51 to 61 s")
+		parts = append(parts, "~ in 51 s")
 	}
 	if len(v.Next) > 0 {
 		parts = append(parts, "If this fails")

@@ -66,7 +66,7 @@ func (x *screen) matrix(r *checker.Report) {
 		}
 	}
 	x.add("", "")
-	x.add("", "✕ silent for   ! unsteady, or loses packets   ? unknown")
+	x.add("", "✕ silent for   ! has gaps, or loses packets   ? unknown")
 }
 
 // events is the log: the events of each incident below its title, the newest first.

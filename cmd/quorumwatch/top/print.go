@@ -56,7 +56,7 @@ func (x *screen) brief(p *firstPage, e extent) {
 
 	others := otherTroubles(r, v)
 	for k := range others[:min(len(others), e.troubles)] {
-		x.trouble(r.At, &others[k], k == 0 && len(v.Headline.Steps()) == 0, e)
+		x.trouble(r.At, &others[k], k == 0 && len(v.Headline.Todo().Steps) == 0, e)
 	}
 	if more := len(others) - e.troubles; more > 0 {
 		x.add("", "    and %d more", more)

@@ -258,9 +258,8 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 		mark, title = view.Unknown, "At an unknown time: "+title
 	}
 	x.hang(mark, mark.Sign()+" ", title)
-	for _, line := range slices.Concat(v.Headline.Steps(), v.Headline.Notes()) {
-		x.wrap("", "  ", line)
-	}
+	x.todo("  ", v.Headline.Todo())
+	x.wrap("", "  ", v.Headline.Risk())
 	x.emergency(v.Headline.Emergency())
 	for _, line := range v.Headline.Lapses() {
 		x.hang(view.Warning, view.Warning.Sign()+" ", line)
@@ -269,6 +268,29 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 		x.wrap("", "  ", x.note)
 	}
 	x.add("", "")
+}
+
+// todo writes the steps of an instruction, with each command on its own line.
+func (x *screen) todo(indent string, w checker.Wording) {
+	for _, step := range w.Sentences() {
+		if step.Command == "" {
+			x.wrap("", indent, strings.TrimSpace(step.Text+" "+step.HelpText()))
+			continue
+		}
+
+		x.wrap("", indent, step.Text)
+		if x.printed {
+			x.add("", "%s    %s", indent, step.Command)
+			x.body[len(x.body)-1].verbatim = true
+		} else {
+			x.wrap("", indent+"    ", step.Command)
+		}
+		x.wrap("", indent, step.HelpText())
+	}
+
+	for _, caution := range w.Cautions {
+		x.wrap("", indent, view.Sentence(caution))
+	}
 }
 
 // emergency writes the emergency step. Its command is too long for a screen that is redrawn.

@@ -32,8 +32,10 @@ var supposition = regexp.MustCompile(`if [A-Za-z ]+ fails,`)
 func claimsOf(r *checker.Report, ids map[string]uint32) []claim {
 	v := view.New(r)
 	texts := []string{v.Headline.Title(), v.Headline.Detail()}
-	for _, s := range v.Sides {
-		texts = append(texts, s.Text)
+	if cut := view.NewTimeline(r); cut != nil {
+		for _, s := range slices.Concat(cut.Observed, cut.Predicted) {
+			texts = append(texts, s.Text)
+		}
 	}
 	for _, i := range r.Incidents {
 		texts = append(texts, i.Title.String())

@@ -52,7 +52,7 @@ func slowCourses() []course {
 				wait := min(since/15, 2*time.Second)
 				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: wait, Loss: 0.015 * wait.Seconds()})}
 			},
-			says: `delays Corosync's packets.*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`,
+			says: `delays packets(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off`,
 		},
 		{
 			name: "three bursts", sites: []int{3}, lasts: 90 * time.Second,
@@ -62,7 +62,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{atA1(impair.Rule{Delay: 400 * time.Millisecond, Loss: 0.02})}
 			},
-			says: `a1.* delays Corosync's packets.*\n.*[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
+			says: `a1.* delays packets(?s:.*)[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
 		},
 		{
 			name: "a replication", sites: []int{2, 1}, lasts: 7 * time.Minute,
@@ -72,7 +72,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
 			},
-			says: `delays Corosync's packets.*(twice|\d times).*\n.*[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
+			says: `delays packets.*(twice|\d times)(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
 		},
 		{
 			name: "an update during a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -84,7 +84,7 @@ func slowCourses() []course {
 				{35 * time.Second, 2, labscenario.Restart},
 				{40 * time.Second, 3, labscenario.Restart},
 			},
-			says: `delays Corosync's packets.*\n.*[Ss]top or limit`, never: `delayed Corosync's packets`, most: 1,
+			says: `delays packets(?s:.*)[Ss]top or limit`, never: `delayed packets`, most: 1,
 		},
 		{
 			name: "loss without an agent", sites: []int{2, 1}, lasts: 5 * time.Minute,
@@ -92,7 +92,7 @@ func slowCourses() []course {
 				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.008})}
 			},
 			work: []agentWork{{0, 3, labscenario.Stop}},
-			says: `loses packets.*\n.*timers for a bad line`, never: `is down|cut off`, most: 1,
+			says: `loses .*packets(?s:.*)tolerate it`, never: `is down|cut off`, most: 1,
 		},
 		{
 			name: "two losses", sites: []int{3, 2}, lasts: 60 * time.Second,
@@ -115,7 +115,7 @@ func slowCourses() []course {
 				return []impair.Rule{spare, between("cut", impair.Rule{Both: true, Links: []int{0}, Blackout: true})}
 			},
 			// If the change of links costs a token, link 0 gets a warning of its own.
-			says: `link 1 loses .* % of its packets.*\n.*repair link 0, which has been down since`, never: `nothing passes`, most: 2,
+			says: `link 1 .*loses .* % of its packets(?s:.*)repair link 0, which has been down since`, never: `nothing passes`, most: 2,
 		},
 		{
 			name: "a link flaps", sites: []int{2, 1}, links: 2, lasts: 12 * time.Minute,
@@ -125,7 +125,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("plug", impair.Rule{Both: true, Links: []int{0}, Blackout: true})}
 			},
-			says: `link 0 is flapping: it went down 9 times.*\n.*repair`, never: `critical|cut off`, most: 1,
+			says: `link 0 .*is flapping: it went down 9 times(?s:.*)repair`, never: `critical|cut off`, most: 1,
 		},
 		{
 			name: "a backup outlasts its split", sites: []int{2, 1}, lasts: 150 * time.Second,
@@ -139,7 +139,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", queue)}
 			},
-			says: `(whole again|split is over).*\n.*[Ss]top or limit`, never: `ring had a fault`, lasting: `delays .*packets`,
+			says: `(whole again|split is over)(?s:.*)[Ss]top or limit`, never: `ring had a fault`, lasting: `delays .*packets`,
 		},
 		{
 			name: "loss after a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -149,12 +149,12 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.015})}
 			},
-			says: `loses .*\n.*timers for a bad line`, never: `cut off`, most: 3,
+			says: `loses (?s:.*)tolerate it`, never: `cut off`, most: 3,
 		},
 		{
 			name: "a cable loses", sites: []int{2, 2}, lasts: 45 * time.Second,
 			rules: func(time.Duration) []impair.Rule { return []impair.Rule{atA1(impair.Rule{Both: true, Loss: 0.015})} },
-			says:  `network of a1 loses`, never: `network from|path between|line between`, most: 1,
+			says:  `network of a1 loses`, never: `network (from|between)`, most: 1,
 		},
 		{
 			name: "a cable in a bond loses", sites: []int{2, 1}, lasts: 4 * time.Minute,
@@ -169,7 +169,7 @@ func slowCourses() []course {
 			rules: func(time.Duration) []impair.Rule {
 				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: 25 * time.Millisecond, Loss: 0.006})}
 			},
-			says: `line between .* loses `, never: `cut off|tolerates`, most: 1,
+			says: `network between .* loses `, never: `cut off|tolerates`, most: 1,
 		},
 		{
 			name: "a node fails during a backup", sites: []int{2, 2}, lasts: 90 * time.Second,
@@ -191,7 +191,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{dead, between("line", impair.Rule{Both: true, Loss: 0.03})}
 			},
-			says: `loses .*\n.*first bring a1 back`, never: `nothing passes|network of a2|timers for a bad line`, most: 5,
+			says: `loses (?s:.*)first bring a1 back`, never: `nothing passes|network of a2|tolerate it`, most: 5,
 		},
 		{
 			name: "queues in turn", sites: []int{3}, lasts: 190 * time.Second,
@@ -203,7 +203,7 @@ func slowCourses() []course {
 				node := []string{"a1", "a2", "a3"}[since/(65*time.Second)]
 				return []impair.Rule{{Name: node, From: []string{node}, Inside: true, Delay: 250 * time.Millisecond}}
 			},
-			says: `a3 delays Corosync's packets`, never: `critical|whole cluster`, most: 4,
+			says: `a3 delays packets`, never: `critical|whole cluster`, most: 4,
 		},
 		{ // The message about the queue is an update, and waits for ten minutes.
 			name: "a backlog after a cut", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -218,7 +218,7 @@ func slowCourses() []course {
 		{
 			name: "loss in one direction", sites: []int{2, 2}, lasts: 50 * time.Second,
 			rules: func(time.Duration) []impair.Rule { return []impair.Rule{between("line", impair.Rule{Loss: 0.06})} },
-			says:  `line between .* loses .*\n.*timers for a bad line`, never: `cut off`, most: 1,
+			says:  `network between .* loses (?s:.*)tolerate it`, never: `cut off`, most: 1,
 		},
 		{ // The model gives each of these stalls about 1 % to cost the token, so they may get a warning.
 			name: "frequent stalls", sites: []int{2, 1}, lasts: 200 * time.Second,

@@ -141,10 +141,10 @@ func (p *drillPlay) checkResults() {
 }
 
 // noteStanding notes who knows of a message that stands for the rings that follow: the cluster is unstable, or its last
-// link is too bad for HA. Those are its sender, and the members of the sender's ring at that time.
+// link is too unreliable for HA. Those are its sender, and the members of the sender's ring at that time.
 func (p *drillPlay) noteStanding() {
 	for _, m := range p.world.Messages() {
-		standing := strings.Contains(m.Text, "the cluster is unstable") || strings.Contains(m.Text, "is too bad for HA")
+		standing := strings.Contains(m.Text, "he cluster is unstable") || strings.Contains(m.Text, "is too unreliable for HA")
 		if standing && !slices.Contains(p.standing, m.Text) {
 			p.standing = append(p.standing, m.Text)
 			p.knowStanding = slices.Concat(p.knowStanding, []uint32{m.From}, p.oracle.truths[m.From].Members)

@@ -82,7 +82,7 @@ var (
 	saysWait = regexp.MustCompile(`(?i)(^|\. )wait\b`)
 
 	// presentFault matches the verbs with which a text says that a fault lasts.
-	presentFault = regexp.MustCompile(`\b((is|are) (down|cut off|failing|not running)|loses (up to|packets|the packets|\d)|` +
+	presentFault = regexp.MustCompile(`\b((is|are) (down|cut off|failing|not running|getting worse)|loses (up to|about|packets|the packets|\d)|` +
 		`has failed|delays|drops|cannot send|does not (answer|use)|now nothing passes|failing now)`)
 )
 

@@ -121,6 +121,16 @@ func (p *drillPlay) compareViews(r *checker.Report) {
 	}
 }
 
+// hasSteps reports whether a text has all steps of an instruction, their commands and their cautions.
+func hasSteps(text string, w checker.Wording) bool {
+	parts := slices.Clone(w.Cautions)
+	for _, step := range w.Steps {
+		parts = append(parts, step.Text, step.Command)
+	}
+
+	return !slices.ContainsFunc(parts, func(part string) bool { return !contains(text, part) })
+}
+
 // contradiction returns what contradicts the headline of a report, or "".
 func (p *drillPlay) contradiction(r *checker.Report, s shown) string {
 	state, in := r.Standing.State, r.Standing.Instruction
@@ -129,7 +139,7 @@ func (p *drillPlay) contradiction(r *checker.Report, s shown) string {
 		switch {
 		case s.headline == "" || !contains(text, s.headline):
 			return fmt.Sprintf("%s says %q", name, text)
-		case asksSomething(in) && !contains(text, r.Standing.Advice.String()):
+		case asksSomething(in) && !hasSteps(text, checker.WordingOf(in, r.Standing.Advice.String())):
 			return fmt.Sprintf("%s lacks the instruction %q: %q", name, r.Standing.Advice, text)
 		}
 	}

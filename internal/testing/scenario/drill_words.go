@@ -17,7 +17,7 @@ func (m Message) subject() string {
 var (
 	saysForced     = regexp.MustCompile(`forced to have quorum`)
 	saysTwoQuorums = regexp.MustCompile(`(?i)both sides (probably )?had quorum`)
-	ordersNodes    = regexp.MustCompile(`(?im)^Next: .*\b(start (it|them|the|any|corosync)|restart|reconnect|bring .* back)\b`)
+	ordersNodes    = regexp.MustCompile(`(?im)(^|[.,:] |, and )(start (it|them|the|any|corosync|what)|restart|reconnect|bring .* back)\b`)
 	prohibition    = regexp.MustCompile(`Do not [^.\n]*`)
 	warnsOfForce   = regexp.MustCompile("(?i)do not run `pvecm expected`")
 )
@@ -127,14 +127,17 @@ type accusation struct {
 	orCutOff bool
 }
 
+// medium begins the name of some paths.
+const medium = `(?i:the network|link \d)`
+
 // The phrases that accuse. A text names paths only to say that they are broken.
 var (
 	lostPhrase = regexp.MustCompile(who + ` (?:is|are) (down,? or cut off|cut off|down)`)
-	ownPhrase  = regexp.MustCompile(`(?i:the) (?:network of|line to) ` + who)
-	pathPhrase = regexp.MustCompile(`(?i:the) (?:path|network) between ([a-c]\d+(?: [a-c]\d+)*) and ([a-c]\d+(?: [a-c]\d+)*)`)
-	fromPhrase = regexp.MustCompile(`(?i:the) network from ` + who + ` to nodes ` + who)
-	endsPhrase = regexp.MustCompile(`(?i:the) network between ` + who + ` and the other nodes`)
-	linePhrase = regexp.MustCompile(`(?i:the) line between sites ([\w-]+) and ([\w-]+)`)
+	ownPhrase  = regexp.MustCompile(medium + ` (?:of|to) ` + who)
+	pathPhrase = regexp.MustCompile(medium + ` between ([a-c]\d+(?: [a-c]\d+)*) and ([a-c]\d+(?: [a-c]\d+)*)`)
+	fromPhrase = regexp.MustCompile(medium + ` from ` + who + ` to nodes ` + who)
+	endsPhrase = regexp.MustCompile(medium + ` between ` + who + ` and the other nodes`)
+	linePhrase = regexp.MustCompile(medium + ` between sites ([\w-]+) and ([\w-]+)`)
 )
 
 // accusations returns what a text names as broken.

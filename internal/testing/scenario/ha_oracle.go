@@ -268,7 +268,7 @@ func (o *haOracle) checkNotice(r trueReset, messages []Message) {
 
 // checkClosing checks that a closing message tells of a reset.
 func (o *haOracle) checkClosing(r trueReset, messages []Message) {
-	tells := regexp.MustCompile(o.name(r.node) + `[\w, ]* (was|were) (most likely )?fenced (at|between) \d\d:\d\d:\d\d(?s:.*)Why: the watchdog of \w+ counted down, because`)
+	tells := regexp.MustCompile(o.name(r.node) + `[\w, ]* (was|were) (most likely )?fenced (at|between) \d\d:\d\d:\d\d(?s:.*)(watchdog of \w+ counted down|by its watchdog at [^,]*), because`)
 	if !slices.ContainsFunc(messages, func(m Message) bool { return m.Resolved && m.At.After(r.at) && tells.MatchString(m.Text) }) {
 		o.violate("no closing message tells of the reset of %s", o.name(r.node))
 	}

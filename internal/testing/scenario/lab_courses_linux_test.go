@@ -2,7 +2,6 @@ package scenario_test
 
 import (
 	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -43,13 +42,13 @@ func TestRealCourses(t *testing.T) {
 	}
 }
 
-var nextLine = regexp.MustCompile(`(?m)^Next: .*`)
+// signature matches the end of a message, which has its times and its links.
+var signature = regexp.MustCompile(`(?s)\n[^\n]* Seen by .*`)
 
 func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
 	said, last := false, map[uint32]string{}
 	for _, m := range sent {
-		subject, _, _ := strings.Cut(m.Text, "\n")
-		text := subject + "\n" + nextLine.FindString(m.Text)
+		text := signature.ReplaceAllString(m.Text, "")
 		t.Logf("%.1f s, node %d, %s: %s", m.At.Sub(start).Seconds(), m.From, m.Key, text)
 
 		if text == last[m.From] {
@@ -57,8 +56,8 @@ func (c course) judge(t *testing.T, sent []scenario.Message, start time.Time) {
 		}
 		last[m.From] = text
 
-		said = said || regexp.MustCompile(c.says).MatchString(text)
-		if wrong := regexp.MustCompile(c.never).FindString(text); wrong != "" {
+		said = said || regexp.MustCompile("(?i)"+c.says).MatchString(text)
+		if wrong := regexp.MustCompile("(?i)" + c.never).FindString(text); wrong != "" {
 			t.Errorf("that message says %q", wrong)
 		}
 	}

@@ -112,7 +112,7 @@ func (w *labLine) ringsIn(d time.Duration) (count int) {
 // The agents must confirm a cure within this time.
 const confirmWithin = 3 * time.Minute
 
-var helped = regexp.MustCompile(`^\[over\].*the new setting works|the new setting has helped`)
+var helped = regexp.MustCompile(`^\[better\].*The new setting works|[Tt]he new setting has helped`)
 
 // confirmsCure reports whether a message after the earlier ones says in time that the cure has helped. A line that still
 // costs a token a week keeps its alert, and then only the state may say so.

@@ -61,7 +61,7 @@ func TestAcknowledgedLoss(t *testing.T) {
 
 		until(110 * s)
 		told := p.sent()
-		if len(told) < 2 || !strings.Contains(told[len(told)-1].Text, "`quorumwatch silence --fault 3 --reason known`") {
+		if len(told) < 2 || !strings.Contains(told[len(told)-1].Text, " quorumwatch silence --fault 3 --reason known\n") {
 			p.t.Fatalf("no reminder has the command: %+v", told)
 		}
 

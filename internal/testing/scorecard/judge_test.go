@@ -18,7 +18,7 @@ func TestFigureIn(t *testing.T) {
 		{"[warning] lab: a2 loses packets (30 of 1000 in 7 s)", fault.Loses, 0.03},
 		{"[warning] lab: a2 loses packets", fault.Loses, 0},
 		{"[warning] lab: the line stops for 2.2 s, 5 times in 7 minutes", fault.Silent, 2.2},
-		{"[warning] lab: the port is full: Corosync's packets wait 300 ms", fault.Queues, 0.3},
+		{"[warning] lab: the port is full: packets wait 300 ms", fault.Queues, 0.3},
 		{"[critical] lab: 4 of 5 hosts stood still for up to 8 s", fault.HostStalls, 8},
 		{"[critical] lab: b1 will lose quorum in 5 s", fault.Silent, 0},
 	} {

@@ -163,7 +163,7 @@ func TestAcceptedLoss(t *testing.T) {
 		}
 
 		until(needed + time.Minute)
-		asksForRepair := regexp.MustCompile(`Next: repair (link 0, which has been down|.* on link 0)`)
+		asksForRepair := regexp.MustCompile(`(?m)^Repair link 0`)
 		if !slices.ContainsFunc(p.sent()[told:], func(m Message) bool { return m.firing() && asksForRepair.MatchString(m.Text) }) {
 			p.t.Error("nobody was told to repair the good link")
 		}

@@ -85,11 +85,11 @@ func expectMessages(p *recorder, n *simulation.Node, faults []recorded) {
 
 	for _, m := range p.sent() {
 		tells := func(r recorded) bool {
-			if strings.Contains(m.Text, "Since: "+clock(r.from)+", and it has not ended") {
+			if strings.Contains(m.Text, "Since "+clock(r.from)+", and it has not ended") {
 				return true
 			}
 
-			sameCount := r.Period.Loss.Lost == 0 || r.Cause != incident.Loss || strings.Contains(m.Subject+m.Text, r.Fault.Past.String())
+			sameCount := r.Period.Loss.Lost == 0 || r.Cause != incident.Loss || strings.Contains(strings.ToLower(m.Subject+m.Text), strings.ToLower(r.Fault.Past.String()))
 			return sameCount && strings.Contains(m.Text, fmt.Sprintf("from %s to %s", clock(r.from), clock(r.to)))
 		}
 

@@ -54,7 +54,7 @@ func Stories() []Story {
 }
 
 func (m Message) says(pattern string) bool {
-	return regexp.MustCompile(pattern).MatchString(m.Subject + "\n" + m.Text)
+	return regexp.MustCompile("(?i)" + pattern).MatchString(m.Subject + "\n" + m.Text)
 }
 
 func (e Expected) fits(m Message) bool {

@@ -45,6 +45,10 @@ func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
 		Instruction: incident.Instruction{Action: incident.ActionStopLoss, Target: where},
 		Advice:      format.TextOf("find " + repairText),
 	}}
+	if s, i := r.Standing, &r.Noted[0]; tolerated {
+		s.Headline, s.Detail = text, format.TextOf("the fault has not ended: repair it this week")
+		s.Instruction, s.Advice = i.Instruction, checker.InstructionText(i.Instruction)
+	}
 
 	return r, node
 }

@@ -1,0 +1,152 @@
+package message
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
+	"github.com/quorumwatch/quorumwatch/internal/format"
+)
+
+// This file lays out the end of a danger, and that of an incident.
+
+// cleared lays out an all-clear: what it has cost, what is left to do, and what the fault was. It is "recovering" only if no
+// fault goes on, and no vote or guest is still missing.
+func (d *draft) cleared() {
+	i := &d.Incident
+	broken := d.stillBroken()
+
+	votesMissing := d.Report.Quorum.Total < d.Report.Quorum.Expected
+	guestsDown := d.Outage != nil && slices.ContainsFunc(d.Outage.Fences, func(r outage.Reset) bool { return r.StillDown() != "" })
+	if d.tag = "recovering"; len(broken) > 0 || d.wholeFault() != nil || votesMissing || guestsDown {
+		d.tag = "better"
+	}
+
+	if d.leadsWithFences() {
+		d.news = d.fenceNews()
+		d.fencedGuests()
+	} else {
+		d.news = i.Alarm.Summary
+		d.fences()
+	}
+	for k := range i.Resets {
+		if r := &i.Resets[k]; r.State == outage.ResetOff && !r.Since.Before(i.Returned) {
+			d.say("%s", r.Outcome())
+		}
+	}
+
+	for _, fault := range broken {
+		d.say("Still broken: %s", fault)
+	}
+	switch {
+	case !outlasts(i):
+		d.say("Cause: %s", cmp.Or(d.wholeFault(), i).Fault.Past)
+	case incident.AsksForWork(i.Instruction):
+		d.ownStep()
+	}
+
+	d.timers()
+	d.sign("The incident ends after " + format.Rough(i.Calm.Duration()) + " without a fault.")
+}
+
+// outlasts reports whether a fault goes on after its alarm, as a queue or the fault of one link may.
+func outlasts(i *checker.Incident) bool {
+	return i.Queue.Full() || incident.AsksForWork(i.Instruction) && i.Place.Link != incident.AllLinks
+}
+
+// stillBroken returns the faults that outlast an alarm: its own, dead links, and the link that was too unreliable for HA.
+func (d *draft) stillBroken() (faults []format.Text) {
+	i := &d.Incident
+	if outlasts(i) {
+		faults = append(faults, i.Fault.Text)
+	}
+
+	for k := range d.Report.Incidents {
+		other := &d.Report.Incidents[k]
+		dead := other.Silent && !other.Resting() && other.Place.Link != incident.AllLinks
+		tooBad := i.Kind == incident.KindHALink && other.Slow() && d.At.Sub(other.Warned) < policy.Apart
+		if other.Key != i.Key && (dead || tooBad) {
+			faults = append(faults, other.Fault.Text)
+		}
+	}
+
+	return faults
+}
+
+// ended lays out the last message about an incident.
+func (d *draft) ended() {
+	i := &d.Incident
+	d.tag = "over"
+
+	switch {
+	case d.leadsWithFences():
+		d.news = d.fenceNews()
+		d.fencedGuests()
+		if d.say("Cause: %s", i.Fault.Past); !i.Cause.IsLocal() {
+			d.say("%s", d.Outage.Fences[0].Counted())
+		}
+		d.run("to prevent the next fence", "quorumwatch check")
+	case len(i.Result.Cost) > 0:
+		d.news = i.Result.Cost
+		d.result()
+		d.say("Cause: %s", i.Fault.Past)
+	case i.Tolerated:
+		d.tag, d.news = "better", []format.Text{i.Fault.Text}
+		d.result()
+	default:
+		d.news = []format.Text{format.TextOf(cmp.Or(i.Fault.Past.String(), i.Fault.Text.String()))}
+		d.result()
+	}
+
+	if i.Tolerated {
+		d.say("Corosync is safe, but the fault has not ended: repair it this week")
+	}
+	if d.Late() {
+		d.say("it was critical, and no message about that was delivered at the time")
+	}
+	d.mention("%s", i.Reason)
+	d.timers()
+	d.lasted()
+}
+
+// result adds what an incident has done.
+func (d *draft) result() {
+	if len(d.fenceSummary()) > 0 {
+		d.fences()
+		return
+	}
+
+	d.effects(d.say, nil, incident.EffectReset, incident.EffectGuests, incident.EffectOther, incident.EffectTokenLost)
+	d.guests()
+}
+
+// lasted ends a message with the time of the fault. An incident ends a calm period after its last sign.
+func (d *draft) lasted() {
+	i := &d.Incident
+
+	began, end := d.Since, cmp.Or(i.Ended, d.At)
+	if i.Warned.After(d.Since) {
+		began, end = incident.Span(i)
+	}
+
+	if !i.Returned.IsZero() {
+		d.mention("it went and came back, last at %s", d.clock(i.Returned))
+	}
+	if i.Period.Lasts {
+		d.sign("Since " + d.clock(began) + ", and it has not ended.")
+	} else {
+		d.sign("It lasted " + format.Time(end.Sub(began)) + ", from " + d.clock(began) + " to " + d.clock(end) + ".")
+	}
+}
+
+// timers reminds the reader of good news that the emergency step is still in force.
+func (d *draft) timers() {
+	for k := range d.Report.Findings {
+		if f := &d.Report.Findings[k]; f.Code == checker.CodeRelief {
+			d.say("%s. %s", f.Title, format.Capital(f.Advice))
+		}
+	}
+}
