@@ -114,6 +114,9 @@ func (d *draft) fault() {
 	if len(d.fenceSummary()) > 0 {
 		told = append(told, incident.EffectReset, incident.EffectGuests)
 	}
+	if len(i.Instruction.Down) > 0 && i.Kind != incident.KindHALink { // The step names the dead links.
+		told = append(told, incident.EffectSecondFault)
+	}
 
 	d.effects(d.say, told, urgentEffects...)
 	d.ownStep()

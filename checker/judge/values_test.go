@@ -78,7 +78,7 @@ func TestWordsOfRemedies(t *testing.T) {
 		proxmox.FencePmxcfsHung:      " on a1 within 40 s, to prevent the fence: `systemctl restart pve-cluster`",
 		proxmox.FenceLRMBlocked:      " on a1 within 40 s, to prevent the fence: `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-lrm`. Do not kill",
 		proxmox.FenceCRMBlocked:      " on a1 within 40 s, to prevent the fence: `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm`. Do not kill",
-		proxmox.FenceUnrenewed:       "pve-ha-lrm` on a1. 2. Repair the service that has failed. Do this within 40 s",
+		proxmox.FenceUnrenewed:       "on a1: `systemctl status pve-cluster pve-ha-lrm`. 2. Repair that service. Do this within 40 s",
 		proxmox.FenceRepaired:        "tries again every 5 s. Do not kill",
 		proxmox.FenceKilled:          "the fence can no longer be prevented",
 	} {

@@ -91,7 +91,7 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 
 		return
 	case len(staying) > 0:
-		a.notMoved = preflight.NotMoved(staying, "will keep running on "+c.fromName, c.placement.Names())
+		a.notMoved = preflight.NotMoved(staying, "will keep running on "+nodesOf(staying), c.placement.Names())
 		a.add("guests", preflight.Condition, "%s cannot move.", format.Count(len(staying), "guest"))
 	}
 
@@ -121,6 +121,16 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 			a.add("limit", preflight.Condition, "HA drops --bwlimit, so its guests get their commands once datacenter.cfg has the limit.")
 		}
 	}
+}
+
+// nodesOf names the nodes that some guests run on.
+func nodesOf(moves []placement.Move) string {
+	var names []string
+	for _, m := range moves {
+		names = append(names, m.Node)
+	}
+
+	return format.Few(slices.Compact(slices.Sorted(slices.Values(names))))
 }
 
 // youCanMove returns the headline for a ring that stands the migrations.

@@ -21,7 +21,7 @@ func demandOf(g proxmox.Guest) placement.Demand {
 	sizes := []int64{2 * gib, 4 * gib, 8 * gib, 4 * gib, 16 * gib}
 
 	d := placement.Demand{
-		ID: g.SID(), Memory: sizes[g.ID%len(sizes)], CPUs: 4, QEMU: qemu,
+		ID: g.SID(), Name: g.Name, Memory: sizes[g.ID%len(sizes)], CPUs: 4, QEMU: qemu,
 		CPU:     placement.CPU{Type: "host", Base: placement.HostCPU},
 		Volumes: []placement.Volume{{Storage: "shared", Size: 64 * gib}},
 		Bridges: []string{"vmbr0"},
