@@ -208,6 +208,21 @@ func hear(kind string, s stream) (all []heard) {
 	return all
 }
 
+// dueAt returns the second by which a trouble that has happened before must page. A countdown outlasts the return of quorum
+// by one round of the LRM, and a page in that time would be an alarm after the repair.
+func dueAt(x trouble, all []trouble) int {
+	const round = int(policy.RenewsWithin / time.Second)
+
+	due := x.from + 20
+	for _, o := range all {
+		if x.what == "countdown" && o.what == "quorum" && o.until <= due && due < o.until+round {
+			return o.until + round
+		}
+	}
+
+	return due
+}
+
 // TestLastMessageIsNoBetterThanTruth compares what receivers get with the troubles, and not with the Reports.
 func TestLastMessageIsNoBetterThanTruth(t *testing.T) {
 	var good, repeated int
@@ -240,8 +255,12 @@ func TestLastMessageIsNoBetterThanTruth(t *testing.T) {
 				if !x.again || x.until-x.from <= 20 || x.what == "ring" || x.what == "noise" {
 					continue
 				}
+				due := dueAt(x, troubles)
+				if due >= x.until {
+					continue
+				}
 				repeated++
-				tells := func(m heard) bool { return m.rings && m.second >= x.from && m.second <= x.from+20 }
+				tells := func(m heard) bool { return m.rings && m.second >= x.from && m.second <= due }
 				if !slices.ContainsFunc(messages, tells) {
 					fail("no page within 20 s of %+v", x)
 				}

@@ -129,7 +129,7 @@ func (in InstructionWords) orPower() string {
 		return "After the repair, check the power of " + ListNodes(in.MayBeOff)
 	}
 
-	return "If " + ListNodes(in.Target.Nodes) + " is connected, check the power and the network of " + ListNodes(in.MayBeOff)
+	return "If " + ListNodes(in.Target.Nodes) + " is connected, check the power and the cables of " + ListNodes(in.MayBeOff)
 }
 
 // orFenced adds the deadline, and the nodes that it is about.

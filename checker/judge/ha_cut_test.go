@@ -155,7 +155,7 @@ func TestAlreadyReset(t *testing.T) {
 	s.run(30 * time.Second)
 	s.cutSite()
 	s.run(75 * time.Second)
-	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 and b2 have probably been fenced by now") {
+	if o := s.last.Outcome; o == nil || !strings.Contains(o.Text.String(), "b1 and b2 were probably fenced") {
 		t.Errorf("outcome %+v", o)
 	}
 	s.run(15 * time.Second)

@@ -60,7 +60,10 @@ func ResetsOf(o *checker.Outcome) Resets {
 // groups returns all partitions. Those of other sides are joined if the same is known of them, for the same reason.
 func (c *presentCut) groups() []checker.Partition {
 	return join(c.Partitions, func(a, b checker.Partition) bool {
-		return c.Quorum(a).Coming == c.Quorum(b).Coming && c.Quorum(a).Hedge == c.Quorum(b).Hedge && a.Reason == b.Reason && a.Local == b.Local
+		x, y := c.Quorum(a), c.Quorum(b)
+		x.Who = y.Who
+
+		return x == y && a.Reason == b.Reason && a.Local == b.Local
 	})
 }
 

@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -120,6 +122,28 @@ func TestSentence(t *testing.T) {
 	for clause, want := range map[string]string{"": "", "the line is down": "The line is down.", "a1 is fenced": "a1 is fenced.", "Done.": "Done."} {
 		if got := view.Sentence(clause); got != want {
 			t.Errorf("%q: %q, want %q", clause, got, want)
+		}
+	}
+}
+
+// TestMapAfterFence checks that the map shows a fence, and not what HA knew of the node before it.
+func TestMapAfterFence(t *testing.T) {
+	r := checkertest.Report(at, checkertest.Split, 5, 2)
+	lost := r.Outcome.Loses[0]
+	r.Outage = &outage.Outage{Phase: outage.PhaseFenced, Fences: []outage.Reset{{
+		Node: lost.ID, Name: lost.Name, State: outage.ResetHappened, At: at, Guests: 2, Names: []string{"db", "mail"},
+		Again: []outage.Restart{{Guest: "mail", Node: "a1"}},
+	}}}
+
+	site := view.NewMap(r).Sites[1]
+	if n := site.Nodes[0]; n.Guests >= 0 || n.Armed || n.Reset != "" {
+		t.Errorf("the fenced node is shown as it was: %+v", n)
+	}
+
+	faults := fmt.Sprint(site.Faults())
+	for _, want := range []string{"b1 was fenced at " + at.Format(time.TimeOnly), "down with b1: db}"} {
+		if !strings.Contains(faults, want) {
+			t.Errorf("the site lacks %q: %s", want, faults)
 		}
 	}
 }

@@ -68,6 +68,7 @@ func TestBrowser(t *testing.T) {
 	})
 
 	t.Run("clicks", func(t *testing.T) { testClicks(t, b, s) })
+	t.Run("phone", func(t *testing.T) { testPhone(t, b, s) })
 	t.Run("what if", func(t *testing.T) { testWhatIf(t, b, s) })
 	t.Run("live", func(t *testing.T) { testLive(t, b, s) })
 }
@@ -96,6 +97,27 @@ func nameOf(c checkertest.Cluster, state checkertest.State) string {
 	}
 
 	return name
+}
+
+// testPhone checks that state, consequence and step fit the first screen, and that a button copies a command.
+func testPhone(t *testing.T, b *browser.Browser, s *site) {
+	const firstScreen = 560 // what the browser leaves of a small phone
+
+	b.Use(t, browser.Display{Width: 375, Scheme: "light"})
+	for _, state := range checkertest.States() {
+		s.serve(fixtureOf(checkertest.Cluster{Nodes: 5, Sites: 2, Links: 2}, state))
+		b.Open(t, s.URL)
+
+		var bottom float64
+		if b.Eval(t, `document.querySelector(".answer").getBoundingClientRect().bottom`, &bottom); bottom > firstScreen {
+			t.Errorf("%s: the answer ends at %.0f px", state, bottom)
+		}
+	}
+
+	b.Open(t, s.URL+"/preflight?stop=a1")
+	b.Await(t, `(addEventListener("copy", () => window.copied = getSelection().toString()), true)`)
+	b.Press(t, "button.copy")
+	b.Await(t, `window.copied == "ha-manager crm-command node-maintenance enable a1"`)
 }
 
 // testClicks checks that one click on the map asks the right question.
@@ -132,7 +154,7 @@ func testWhatIf(t *testing.T, b *browser.Browser, s *site) {
 
 	b.Type(t, "[name=token]", "30000")
 	b.Click(t, ".ask button")
-	b.Await(t, body+`.startsWith("CHANGE. The changed cluster")`)
+	b.Await(t, body+`.startsWith("NEEDS A CHANGE. The changed cluster")`)
 	b.Click(t, `a[href*="fail=node+a1"]`)
 	b.Await(t, `document.querySelector(".answer > .critical")`)
 	t.Run("long-token", b.Inspect)
@@ -164,7 +186,7 @@ func testLive(t *testing.T, b *browser.Browser, s *site) {
 	b.Await(t, `(e => (e.open = true, getSelection().selectAllChildren(e.firstChild), true))(document.querySelector(".repair details"))`)
 	b.Await(t, `window.before = document.querySelector(".clock").textContent`)
 	b.Await(t, `document.querySelector(".clock").textContent != before`)
-	b.Await(t, `document.querySelector(".repair details").open && getSelection().toString() == "2 findings"`)
+	b.Await(t, `document.querySelector(".repair details").open && getSelection().toString() == "Evidence"`)
 
 	s.serve(http.NotFoundHandler())
 	b.Await(t, banner+`.checkVisibility() && /^No news from a1 for \d+ s/.test(`+banner+`.textContent)`)

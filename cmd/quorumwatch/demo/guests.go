@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -74,4 +75,11 @@ func (p *pve) hostsOnly(services []proxmox.Service) (proxmox.Rule, placement.Aff
 	}
 
 	return rule, affinity
+}
+
+// guestName returns the name of the guest with an index.
+func guestName(index int) string {
+	roles := []string{"web", "mail", "wiki", "dns", "db"}
+
+	return fmt.Sprint(roles[index%len(roles)], 1+index/len(roles))
 }

@@ -28,7 +28,7 @@ func newProxmox(nodes []corosync.Node, s *stage) *pvesim.Cluster {
 		// Without an address, a question about a migration would ask this machine's resolver.
 		config.Nodes = append(config.Nodes, pvesim.Node{ID: n.ID, Name: n.Name, Addr: addrOf(n, 0)})
 		for k := range s.guests[n.Name] {
-			config.Guests = append(config.Guests, pvesim.Guest{ID: 100 + len(config.Guests), Node: n.ID, HA: k >= unmanaged})
+			config.Guests = append(config.Guests, pvesim.Guest{ID: 100 + len(config.Guests), Name: guestName(len(config.Guests)), Node: n.ID, HA: k >= unmanaged})
 		}
 	}
 	return pvesim.New(config)

@@ -31,13 +31,13 @@ var sights = []sight{
 	{ends: checker.Safe, shows: []string{"All 5 nodes reach each other"}, exact: true},
 	{
 		ends: checker.AtRisk, exact: true,
-		shows: []string{"At risk. Link 0 to site b jitters", "usually 6.0 ms, and have grown"},
-		sends: []string{"[warning] demo: link 0 to site b jitters"},
+		shows: []string{"At risk. Link 0 to site b is getting worse", "usually 6.0 ms"},
+		sends: []string{"[warning] demo: Link 0 to site b is getting worse"},
 	},
 	{
 		ends: checker.AtRisk, exact: true,
-		shows: []string{"At risk. Link 0 to site b jitters and loses ", "If " + mayBeFenced},
-		sends: []string{"if " + mayBeFenced},
+		shows: []string{"At risk. Link 0 to site b is getting worse and loses ", "If " + mayBeFenced},
+		sends: []string{"If " + mayBeFenced},
 	},
 	{
 		ends:  checker.NotSafe,
@@ -48,7 +48,7 @@ var sights = []sight{
 	{
 		ends:  checker.Safe,
 		shows: []string{"Recovering. The fault ended"},
-		sends: []string{"[over] demo: link 0 to site b"},
+		sends: []string{"[over] demo: Link 0 to site b"},
 	},
 }
 

@@ -169,18 +169,17 @@ func TestEveryCommandIsTimed(t *testing.T) {
 	tier.Long(t)
 	program := todaysProgram(t)
 
-	// A list of commands has two spaces before each, and that of examples has the name of the program.
-	listed := regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) +[A-Z]`)
+	// The completion lists each command with its summary, after a tab.
+	listed := regexp.MustCompile(`(?m)^([a-z][a-z-]+)\t[A-Z]`)
 	var seen []string
 
 	var walk func(command ...string)
 	walk = func(command ...string) {
-		out, err := exec.CommandContext(t.Context(), program, append(command, "--help")...).Output()
+		out, err := exec.CommandContext(t.Context(), program, slices.Concat([]string{"__complete"}, command, []string{""})...).Output()
 		if err != nil {
 			t.Fatal(command, err)
 		}
-		_, usage, _ := strings.Cut(string(out), "\nUsage:")
-		children := listed.FindAllStringSubmatch(usage, -1)
+		children := slices.DeleteFunc(listed.FindAllStringSubmatch(string(out), -1), func(m []string) bool { return m[1] == "help" })
 		for _, child := range children {
 			walk(append(slices.Clone(command), child[1])...)
 		}

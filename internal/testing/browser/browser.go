@@ -222,6 +222,12 @@ func (b *Browser) Await(t *testing.T, expression string) {
 // Click clicks the middle of an element with the mouse, and waits for the page that it leads to.
 func (b *Browser) Click(t *testing.T, selector string) {
 	t.Helper()
+	b.Load(t, func() { b.Press(t, selector) })
+}
+
+// Press clicks an element that leads to no other page.
+func (b *Browser) Press(t *testing.T, selector string) {
+	t.Helper()
 
 	var at struct{ X, Y float64 }
 	b.Eval(t, fmt.Sprintf(`(e => {
@@ -230,11 +236,9 @@ func (b *Browser) Click(t *testing.T, selector string) {
 		return {x: r.x + r.width / 2, y: r.y + r.height / 2};
 	})(document.querySelector(%q))`, selector), &at)
 
-	b.Load(t, func() {
-		for _, kind := range []string{"mousePressed", "mouseReleased"} {
-			b.call(t, "Input.dispatchMouseEvent", object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
-		}
-	})
+	for _, kind := range []string{"mousePressed", "mouseReleased"} {
+		b.call(t, "Input.dispatchMouseEvent", object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
+	}
 }
 
 // Type replaces the text of a field.

@@ -7,6 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // jsonMaps are the ends of the paths of objects whose keys are data.
@@ -78,6 +82,9 @@ func fill(v reflect.Value, outer []reflect.Type) {
 	case kind == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		fill(v.Index(0), outer)
+		if list, ok := reflect.TypeAssert[[]checker.Incident](v); ok {
+			v.Set(reflect.ValueOf(withComputedKeys(list[0])))
+		}
 	case kind == reflect.Map:
 		key := reflect.New(v.Type().Key()).Elem()
 		element := reflect.New(v.Type().Elem()).Elem()
@@ -120,4 +127,19 @@ func encode(t *testing.T, value any) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// withComputedKeys returns a filled incident, and a copy for each key that is computed when its JSON is written.
+func withComputedKeys(full checker.Incident) []checker.Incident {
+	full.Verdict.Level = policy.Costly
+
+	loss, flows, cut, ha := full, full, full, full
+	loss.Cause, flows.Cause, ha.Key = incident.Loss, incident.Flows, incident.KindHAManager.Traits().Key
+	cut.Cause, cut.Verdict.Kind, cut.Place.Host = incident.Cut, policy.Cut, false
+
+	// No release has set these two keys for a dead link, but they belong to its type.
+	var stored checker.Incident
+	_ = json.Unmarshal([]byte(`{"outages": {"count": 1, "of_queue": true, "matters": true}}`), &stored) // A missing key fails the test.
+
+	return []checker.Incident{loss, flows, cut, ha, stored}
 }

@@ -38,7 +38,7 @@
     - {from: 15s, until: 75s, what: loss, loss: 0.05, nodes: [2]}
   tail: 90s
   told: [{key: "2", kind: loss}]
-  most: 3
+  most: 4 # the warning, a page if it costs tokens, the end of that page, and the closing message
 
 - name: own-queue
   kind: queue
