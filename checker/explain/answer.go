@@ -215,6 +215,9 @@ func (l *Logs) withoutQuorum(f *fault) []statement {
 	if len(names) > 1 && longest.back {
 		howLong = "for up to " + format.Whole(longest.length())
 	}
+	if len(names) == 1 && len(all) > 1 && longest.back {
+		howLong = fmt.Sprintf("%d times, for up to %s", len(all), format.Whole(longest.length()))
+	}
 	return f.say(spellLines(all), "%s had no quorum (contact with the majority) %s.", format.List(names), howLong)
 }
 

@@ -49,6 +49,12 @@ var corosyncCauses = []*cause{
 		advice:  configAdvice,
 	},
 	{
+		name: CauseConfigError, confidence: Certain, kinds: []logs.Kind{logs.RestartNeeded},
+		what:    "Corosync on {nodes} still runs with the old value of {key}.",
+		because: "A reload cannot change that setting.",
+		advice:  []string{"restart Corosync on one node at a time, while all others are members: systemctl restart corosync"},
+	},
+	{
 		name: CauseConfigError, kinds: []logs.Kind{logs.CorosyncExit, logs.CorosyncFailed}, reach: time.Minute, harm: serious,
 		when:    func(_ *Logs, s *sign) bool { return s.exit().ofConfig && !s.reasonGiven() },
 		grade:   gradeExit,

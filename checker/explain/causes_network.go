@@ -38,6 +38,7 @@ var (
 		advice: []string{
 			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider",
 			"measure both directions separately: run 'quorumwatch check' on a node",
+			"if the path is sound, another device may have the address of a node: on each, run arping -D -c 3 -I INTERFACE ADDRESS",
 			secondLink,
 		},
 	}

@@ -175,7 +175,7 @@ func (s *sign) events() []Event {
 			return nil
 		}
 		if s.fencedIt() {
-			e.Event, e.Text = "fenced", "Pacemaker fenced {target} ({action})"
+			e.Event, e.Text = "fenced", "Pacemaker fenced {target} (it asked for: {action})"
 		}
 	default:
 		if !ok {

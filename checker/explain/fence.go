@@ -145,6 +145,9 @@ func (l *Logs) fencing(f *fault) (out []statement) {
 		told := slices.ContainsFunc(f.by(ByFencing), func(e end) bool { return strings.EqualFold(e.node.name, name) })
 		switch {
 		case told:
+		case s.fencedIt() && l.outlives(name, s.At):
+			const text = "Pacemaker then fenced %s at %s, but that node did not reboot: its log goes on. A device such as fence_scsi only cuts off the storage."
+			out = append(out, f.say(one(s), text, name, l.clock(s.At))...)
 		case s.fencedIt():
 			out = append(out, f.say(one(s), "Pacemaker then fenced %s at %s.", name, l.clock(s.At))...)
 		case s.Kind == logs.FenceResult:
@@ -154,4 +157,14 @@ func (l *Logs) fencing(f *fault) (out []statement) {
 		}
 	}
 	return out
+}
+
+// outlives reports whether the log of a node goes on for long after a fence, without a reboot.
+func (l *Logs) outlives(name string, fenced time.Time) bool {
+	return slices.ContainsFunc(l.nodes, func(n *node) bool {
+		reboots := slices.ContainsFunc(n.ends, func(e end) bool { return !e.Back.Before(fenced) })
+		showsBoots := n.daemons[logs.Kernel] || n.programs[systemd]
+
+		return strings.EqualFold(n.name, name) && showsBoots && !reboots && n.until().Sub(fenced) > 2*quietPeriod
+	})
 }

@@ -73,6 +73,7 @@ var refinements = []meaning{
 	{"corosync", remark, noPriority, allowPriority, "Could not set SCHED_RR\nCould not increase RLIMIT_MEMLOCK"},
 	{systemd, logs.DeviceFailed, serverEnds, readServer, "corosync-qnetd.service: Main process exited, code=exited"},
 	{"pmxcfs", pmxcfsRefuses, "the node's name does not resolve to one of its addresses", hostsRemedy, "Unable to resolve node name"},
+	{pacemakerDaemons, logs.PeerState, "that node left the cluster", "read the log of that node for {at}: it shows why", "*state is now lost"},
 	{"pve-ha-lrm", guestRuns, "the guest runs", "", "service status * started"},
 	{"pve-ha-crm", guestMoves, "HA moves a guest", "", "migrate service\nrelocate service"},
 	{"pve-ha-lrm", guestWaits, "HA waits for the start of a guest", "", "Task '*:qmstart:\nTask '*:vzstart:"},

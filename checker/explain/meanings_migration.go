@@ -21,6 +21,9 @@ var migrationMeanings = []meaning{
 		*Host key for * has changed
 		*REMOTE HOST IDENTIFICATION HAS CHANGED
 		*Host key verification failed`},
+	{migrators, remark, "ssh cannot read the private key of root on the source",
+		"check it there with ssh-keygen -y -f /root/.ssh/id_rsa; move a broken id_rsa and id_rsa.pub away, and then run pvecm updatecerts",
+		"*Load key \"*\": \n*UNPROTECTED PRIVATE KEY FILE"},
 	{migrators, remark, "the target does not accept the ssh key of root",
 		"run pvecm updatecerts on both nodes, and check that sshd on the target lets root log in with a key", "*Permission denied (publickey"},
 	{migrators, remark, "ssh does not reach the target", "check that the target runs sshd, and that its address and port 22 can be reached", "*ssh: connect to host"},
@@ -51,6 +54,10 @@ var migrationMeanings = []meaning{
 		*could not activate storage
 		*unable to activate storage
 		*no such volume group`},
+	{migrators, remark, "the ZFS dataset on the target is encrypted, and its key is not loaded", "run zfs load-key there, and migrate again",
+		"*key must be loaded"},
+	{migrators, remark, "the target cannot activate a logical volume of the guest, most likely because an old mapping of it is left there",
+		"find that mapping on the target (dmsetup ls), and remove it if nothing uses it; the guest still runs on the source", "*can't activate LV"},
 	{migrators, remark, "a storage is full", "free space on the target (pvesm status), or name another storage for it", `
 		*No space left on device
 		*out of space
@@ -96,7 +103,9 @@ var migrationMeanings = []meaning{
 		*block job (*) error
 		*mirroring error`},
 	{taskProgram, remark, "the VM did not resume on the target, and may be stopped now",
-		"see on the target whether it runs (qm status), and start it if not; the journal there shows why QEMU ended", "*ERR: resume failed"},
+		"see on the target whether it runs (qm status), and start it if not; the journal there shows why QEMU ended", "*ERR: resume failed\n*qm resume * failed"},
+	{taskProgram, remark, "the source could not release a volume afterwards",
+		"the guest runs on the target. Before it returns, find on the source what still holds that volume (dmsetup ls, lsof)", "*volume deactivation failed"},
 	{taskProgram, remark, "the transfer of the VM's memory broke off",
 		"read the journal of the target for that time: it shows whether QEMU ended there. If not, run 'quorumwatch preflight migrate'", `
 		*migration status error

@@ -24,6 +24,9 @@ type migration struct {
 	byHA          bool
 	named         bool // a line shows that the task is a migration
 
+	// tries is how often HA has failed to move the guest to this target, with this attempt.
+	tries int
+
 	// lines are those that tell its course, or may tell why it failed.
 	lines []*sign
 
@@ -33,10 +36,14 @@ type migration struct {
 // taskProgram is the program of the lines of a task.
 const taskProgram = "task"
 
+// stampForms matches the time before a line of a task. Old releases wrote the name of the month, and no year.
+const stampForms = `\d{4}-\d\d-\d\d [:\d]{8} |[A-Z][a-z]{2} [ \d]\d [:\d]{8} `
+
 // The forms of these lines are from AbstractMigrate.pm and RESTEnvironment.pm.
 var (
-	taskMark   = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|\d{4}-\d\d-\d\d [:\d]{8} (ERROR: )?(starting migration of|migration (aborted|finished)|online migrate fail|\[[\w-]+\] start failed))`)
-	taskStamp  = lazyregexp.New(`^\d{4}-\d\d-\d\d [:\d]{8} `)
+	taskMark = lazyregexp.New(`(?m)^[ \t>]*(TASK ERROR: |Requesting HA migration|(` + stampForms + `)?(ERROR: )?` +
+		`(starting migration of|migration (aborted|finished)|online migrate fail|storage migration for|aborting phase \d|\[[\w-]+\] start failed))`)
+	taskStamp  = lazyregexp.New(`^(` + stampForms + `)`)
 	daemonLine = lazyregexp.New(`\w\[\d+\]: | kernel: |\[[A-Z ]{4,6}\] `)
 	taskGuest  = lazyregexp.New(`(?:migration of|migration for|starting) ((?:VM|CT) \d+)`)
 	taskTarget = lazyregexp.New(`(?:(?:to|remote) node '?|HostKeyAlias=|Host key for )([\w-]+)`)
@@ -45,7 +52,7 @@ var (
 )
 
 // withoutTasks takes the lines of tasks out of a text, and returns the rest.
-func (l *Logs) withoutTasks(r io.Reader, zone *time.Location) io.Reader {
+func (l *Logs) withoutTasks(r io.Reader, latest time.Time) io.Reader {
 	const sample, largest = 64 << 10, 16 << 20
 
 	var text bytes.Buffer
@@ -64,9 +71,9 @@ func (l *Logs) withoutTasks(r io.Reader, zone *time.Location) io.Reader {
 	var rest strings.Builder
 	m := &migration{closed: true}
 	source := newNode("source") // The log does not name the node that ran the task.
-	source.zone = zone
+	source.zone = latest.Location()
 	for line := range strings.Lines(text.String()) {
-		s := taskLine(line, source)
+		s := taskLine(line, source, latest, !m.closed)
 		if s == nil {
 			rest.WriteString(line)
 			continue
@@ -87,8 +94,9 @@ type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
-// taskLine returns a line of a task, or nil for any other text.
-func taskLine(line string, source *node) *sign {
+// taskLine returns a line of a task, or nil for any other text. inTask is true if an earlier line has begun one. A time without
+// a year lies before latest.
+func taskLine(line string, source *node, latest time.Time, inTask bool) *sign {
 	const longest = 4096
 
 	line = format.Plain(strings.Trim(line[:min(len(line), longest)], " \t\r\n>"))
@@ -100,6 +108,13 @@ func taskLine(line string, source *node) *sign {
 	e := logs.Event{Program: taskProgram, Text: strings.TrimSpace(line[len(stamp):])}
 	if at, err := time.ParseInLocation(time.DateTime+" ", stamp, source.zone); err == nil {
 		e.At = at
+	} else if at, err := time.ParseInLocation(time.Stamp+" ", stamp, source.zone); err == nil {
+		if !inTask && !taskMark.MatchString(line) { // Syslog has the same form.
+			return nil
+		}
+		if e.At = at.AddDate(latest.Year(), 0, 0); e.At.After(latest) {
+			e.At = e.At.AddDate(-1, 0, 0)
+		}
 	}
 
 	row := meaningOf(e)
@@ -119,9 +134,9 @@ func (m *migration) add(s *sign) {
 	has := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(s.Text, w) })
 	}
-	fails := has("TASK ERROR: ", "migration aborted", "finished with problems", "online migrate failure", "] start failed")
+	fails := has("TASK ERROR: ", "migration aborted", "finished with problems", "online migrate failure", "] start failed", "aborting phase")
 
-	m.named = m.named || has("migrat", "mtunnel", "] start failed")
+	m.named = m.named || has("migrat", "mtunnel", "] start failed", "aborting phase")
 	m.failed = m.failed || fails
 	m.succeeded = m.succeeded || has("migration finished successfully")
 	m.arrived = m.arrived || has("migration status: completed")
@@ -154,9 +169,12 @@ func (l *Logs) failedMoves() (out []*migration) {
 		// The task, the LRM and the manager all log it.
 		m := newest[guest]
 		if m == nil || s.At.Sub(m.span().last) >= nearby/2 || task != "" && m.task != "" {
-			m = &migration{guest: guest, inJournal: true, named: true, failed: true}
+			before := m
+			m = &migration{guest: guest, inJournal: true, named: true, failed: true, tries: s.count}
 			newest[guest], out = m, append(out, m)
-			l.addPrelude(m, s)
+			if l.addPrelude(m, s); before != nil && before.byHA && before.target == m.target {
+				m.tries += before.tries
+			}
 			m.lines = append(m.lines, s)
 		}
 		m.task, m.byHA = cmp.Or(m.task, task), m.byHA || task == ""
@@ -241,6 +259,9 @@ func (m *migration) story() (what, why, advice string) {
 		return subject + " succeeded.", "Its log ends without an error.", "if another migration failed, run this with its log"
 	case !m.failed:
 		return subject + " has no end in this log.", "It may still run, or this is only HA's request for it.", findTaskLog
+	case m.byHA && m.tries > 1:
+		last := m.lines[len(m.lines)-1].last.Format(time.TimeOnly)
+		what = fmt.Sprintf("HA tried %d times to move %s%s, and failed each time, last at %s.", m.tries, m.guest, to, last)
 	case m.byHA:
 		what = "HA could not move " + m.guest + to + at + "."
 	case m.arrived:
@@ -318,3 +339,22 @@ func (m *migration) confidence() Confidence {
 	}
 	return None
 }
+
+// FailedMigration returns the target in the log of a migration that has failed, and the line that says best why. Each is "" if
+// the log does not show it.
+func FailedMigration(log io.Reader, latest time.Time) (target, reason string) {
+	var l Logs
+	if l.withoutTasks(log, latest); len(l.tasks) == 0 {
+		return "", ""
+	}
+
+	m := l.tasks[len(l.tasks)-1]
+	if s := m.reason(); s != nil {
+		reason = taskPreface.ReplaceAllString(s.Text, "")
+	}
+
+	return m.target, reason
+}
+
+// taskPreface matches the beginning of a line that only says who has written it, or that it is an error.
+var taskPreface = lazyregexp.New(`^(\[[\w.-]+\] +|(TASK )?ERROR: (migration aborted \(duration [\d:]+\): |online migrate failure - )?)`)

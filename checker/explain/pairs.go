@@ -93,7 +93,7 @@ func (l *Logs) place(f *fault) string {
 		if lost := l.names(peersOf(own)); len(lost) == 1 {
 			places = append(places, n.name+" and "+lost[0])
 		} else {
-			places = append(places, n.name+" on one side and "+format.List(lost)+" on the other")
+			places = append(places, n.name+" and each of "+format.List(lost))
 		}
 	}
 	return strings.Join(places, ", and between ")

@@ -3,6 +3,7 @@ package explain_test
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"math/rand/v2"
 	"path"
@@ -173,7 +174,7 @@ var (
 func TestForms(t *testing.T) {
 	var guesses, wrongGuesses int
 
-	for i, c := range allCases(t) {
+	for _, c := range allCases(t) {
 		want := read(t, c.files).Explain()
 		wantIs, wantResets := verdict(want)
 		changedBefore := strings.HasPrefix(c.name, "form-") || c.name == "wrapped-lines"
@@ -181,7 +182,8 @@ func TestForms(t *testing.T) {
 			continue
 		}
 
-		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(i)))
+		// A new case does not change the samples of the others.
+		random := rand.New(rand.NewPCG(tier.Seed(t, 1), uint64(crc32.ChecksumIEEE([]byte(c.name)))))
 		for round := range rounds(t, 12) {
 			stamp := stampForms[random.IntN(len(stampForms))]
 			paste := pasteForms[random.IntN(len(pasteForms))]

@@ -57,7 +57,7 @@ func (l *Logs) Read(name string, r io.Reader, latest time.Time) (Content, error)
 				content.Other = append(append(content.Other, line...), '\n')
 			}
 		},
-	}.Scan(l.withoutTasks(r, latest.Location()))
+	}.Scan(l.withoutTasks(r, latest))
 	l.releaseAll()
 
 	content.Lines = l.lines + l.taskLines - before

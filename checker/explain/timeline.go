@@ -135,7 +135,8 @@ func mergeInto(out []Event, e Event) bool {
 			o.nodes = appendNew(o.nodes, e.nodes...)
 		case same && (flap || e.At.Sub(o.Until) < nearby) && o.repeatedBy(e):
 			sameLink := e.sign != nil && o.sign != nil && e.sign.Value("link") == o.sign.Value("link")
-			if e.nodes[0] == o.nodes[0] && (!flap || sameLink && slices.Equal(e.peers, o.peers[:min(1, len(o.peers))])) {
+			echo := !flap && e.sign != nil && o.sign != nil && e.sign.Kind != o.sign.Kind // Corosync and pmxcfs both log a loss of quorum.
+			if !echo && e.nodes[0] == o.nodes[0] && (!flap || sameLink && slices.Equal(e.peers, o.peers[:min(1, len(o.peers))])) {
 				o.Count++
 			}
 		default:

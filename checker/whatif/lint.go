@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -14,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // Linted is the result for the corosync.conf of one or more nodes.
@@ -44,6 +46,17 @@ type Difference struct {
 
 // Lint examines a corosync.conf. host is what is known about the host that it belongs to.
 func Lint(name string, text []byte, host lint.Input) LintedFile {
+	if m := printCommand.FindStringSubmatch(string(text[:min(len(text), 1024)])); m != nil {
+		f := Lint(name, slices.Concat([]byte(m[1]), text[len(m[0]):]), host)
+		line := 1 + strings.Count(m[1], "\n")
+		f.Text = fmt.Sprintf("line %d is the command that printed the file: remove it. Without it: %s", line, f.Text)
+		if f.Answer == Good {
+			f.Answer = Change
+		}
+
+		return f
+	}
+
 	f := LintedFile{Name: name}
 	var problems []corosync.Problem
 	f.Findings, problems, f.config = examine(name, text, host)
@@ -220,3 +233,6 @@ func (e *RefusedError) Report(set []string) *Report {
 	}
 	return r
 }
+
+// printCommand matches a command above a pasted file, with or without a prompt.
+var printCommand = lazyregexp.New(`\A(\s*)(?:[^\s#][^\n{]*[#$] +|\$ +)?(?:sudo +)?(?:cat|less|more) +\S*corosync[^\n]*`)

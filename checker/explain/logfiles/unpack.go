@@ -82,7 +82,7 @@ func (r *Reader) unpack(f logFile, in io.Reader) error {
 		return &refusal{errors.New("a binary systemd journal"), "convert it to text first: journalctl -o short-iso --file NAME > journal.log"}
 	case begins("7z\xbc\xaf"), begins("Rar!"):
 		return &refusal{errors.New("an archive of 7-Zip or RAR"), unpackFirst}
-	case input.IsUTF16(start): // PowerShell's >
+	case input.IsUTF16(start), begins(input.BOM): // PowerShell's >, and Notepad
 		return r.text(f, transform.NewReader(rest, unicode.BOMOverride(transform.Nop)))
 	default:
 		return r.text(f, rest)

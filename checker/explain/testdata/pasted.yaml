@@ -146,3 +146,8 @@ unknown-line-leads-the-advice: {is: unknown none, says: '^dunlin lost plover.*do
 consensus-expires-without-end: {is: unknown none, says: 'web3.*5 times.*forms no ring.*ring addresses.*firewall', never: no fault}
 corosync-ends-under-pacemaker: {is: corosync-stopped likely, says: '^Corosync.*ended on kvm2 at 16:02:31, in an orderly way.*who or what', never: 'does not know|Somebody'}
 no-address-in-the-migration-network: {is: migration-failed certain, says: '^HA could not move ct:231 to larch.*no address.*198.51.100.0/24.*datacenter.cfg', never: forums}
+failback-fails-eight-times: {is: migration-failed certain, says: '^HA tried 8 times to move vm:152 to ash'}
+halves-part-four-times: {is: packet-loss possible, says: 'no quorum .* 4 times, for up to 7 s.*arping -D', never: '7 times|ash on one side'}
+node-outlives-its-fence: {is: fencing likely, says: 'fenced db1 .* did not reboot', never: '\(reboot\)'}
+pacemaker-loses-a-peer: {is: unknown none, says: 'web3.*that node left the cluster.*read the log of that node', never: 'member: it joined'}
+reload-cannot-set-dscp: {is: config-error certain, says: 'old value of totem.ip_dscp.*one node at a time', never: 'full logs'}

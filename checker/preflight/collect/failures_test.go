@@ -7,6 +7,9 @@ import (
 	"testing"
 	"testing/fstest"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/explain"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // failedLogs has logs of failed migrations, by their target and reason.
@@ -18,9 +21,15 @@ var failedLogs = map[string]string{
 2026-10-12 19:22:42 ERROR: migration finished with problems (duration 00:00:02)
 TASK ERROR: migration problems`,
 
-	": Can't connect to destination address using public key": `2026-08-03 08:15:51 Host key verification failed.
+	": Host key verification failed.": `2026-08-03 08:15:51 Host key verification failed.
 2026-08-03 08:15:51 ERROR: migration aborted (duration 00:00:00): Can't connect to destination address using public key
 TASK ERROR: migration aborted`,
+
+	"rowan: bridge 'vmbr7' does not exist": `2026-10-12 19:22:40 starting migration of VM 214 to node 'rowan' (192.0.2.32)
+2026-10-12 19:22:41 [rowan] bridge 'vmbr7' does not exist
+2026-10-12 19:22:41 [rowan] kvm: -netdev type=tap,id=net0: network script /usr/libexec/qemu-server/pve-bridge failed with status 512
+2026-10-12 19:22:41 ERROR: online migrate failure - remote command failed with exit code 255
+TASK ERROR: migration problems`,
 
 	"hazel: could not get migration ip: multiple, different, IP address configured for network '198.51.100.0/24'": `could not get migration ip: multiple, different, IP address configured for network '198.51.100.0/24'
 TASK ERROR: command 'ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=hazel' root@192.0.2.23 pvecm mtunnel' failed: exit code 255`,
@@ -28,7 +37,7 @@ TASK ERROR: command 'ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=hazel' root
 
 func TestOutcome(t *testing.T) {
 	for want, log := range failedLogs {
-		if target, reason := parseOutcome(strings.NewReader(log), true); target+": "+reason != want {
+		if target, reason := explain.FailedMigration(strings.NewReader(log), time.Now()); target+": "+reason != want {
 			t.Errorf("got %q and %q, want %s", target, reason, want)
 		}
 	}
@@ -57,8 +66,8 @@ func FuzzOutcome(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, log string) {
-		target, reason := parseOutcome(io.LimitReader(strings.NewReader(log), longestLog), true)
-		if !strings.Contains(log, target) || !strings.Contains(log, reason) {
+		target, reason := explain.FailedMigration(io.LimitReader(strings.NewReader(log), longestLog), time.Now())
+		if plain := format.Plain(log) == log; plain && (!strings.Contains(log, target) || !strings.Contains(log, reason)) {
 			t.Errorf("the log lacks %q or %q", target, reason)
 		}
 	})

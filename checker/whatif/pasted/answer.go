@@ -32,6 +32,11 @@ func (s *Status) Apply(c *whatif.Cluster) error {
 	return nil
 }
 
+// Disarmed reports whether the status shows that HA has released the watchdogs of all nodes of a cluster.
+func (s *Status) Disarmed(c *whatif.Cluster) bool {
+	return s.ha.disarmed() && len(s.ha.lrms) >= len(c.Nodes)-len(c.Down)
+}
+
 // checkReachable returns an error if corosync-cfgtool -n lacks a member of its own ring.
 func (s *Status) checkReachable(conf *corosync.Config) error {
 	for _, run := range s.links {

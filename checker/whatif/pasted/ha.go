@@ -17,6 +17,9 @@ type haStatus struct {
 	// lrms are the nodes with a line about their LRM, and idle those whose LRM has no guest and has closed its watchdog.
 	lrms, idle []string
 
+	// released are the nodes whose LRM is disarmed, and has released its watchdog.
+	released []string
+
 	// quorate is true if the output says "quorum OK", and managed if it shows an active master.
 	quorate, managed bool
 
@@ -36,7 +39,7 @@ type haStatus struct {
 type fault struct{ name, text, repair string }
 
 var (
-	haLine     = lazyregexp.New(`^(lrm|master|service) ([\w.:-]+) \(([^()]+)\)(?: -[^()]*)?$`)
+	haLine     = lazyregexp.New(`^(lrm|master|service) ([\w.:-]+) \(([^()]+)\)(?: - [^()]*(?:\([^()]*\)[^()]*)*)?$`)
 	haNoQuorum = lazyregexp.New(`^quorum No quorum on node '([\w.-]+)'`)
 
 	// haLike matches what is left of such lines after any treatment. A line of prose can match haWord, too.
@@ -127,6 +130,10 @@ func (h *haStatus) addLine(line string) bool {
 	case state == "idle" && kind == "lrm" && !slices.Contains(h.idle, name):
 		h.idle = append(h.idle, name)
 	case state == "active", state == "idle", state == "wait_for_agent_lock":
+	case state == "disarm mode" && slices.Contains(details, "watchdog released"):
+		if !slices.Contains(h.released, name) {
+			h.released = append(h.released, name)
+		}
 	case strings.HasSuffix(state, " mode"):
 		if text := fmt.Sprintf("ha-manager shows %s in %s", name, state); !slices.Contains(h.modes, text) {
 			h.modes = append(h.modes, text)
@@ -164,7 +171,7 @@ func (h *haStatus) fail(name, repair, format string, args ...any) {
 
 // works reports whether the output shows quorum, a master and no fault.
 func (h *haStatus) works() bool {
-	return h.quorate && h.managed && len(h.faults)+len(h.unclear)+len(h.modes) == 0
+	return h.quorate && h.managed && len(h.faults)+len(h.unclear)+len(h.modes)+len(h.released) == 0
 }
 
 // unknown returns what the output leaves open about a cluster with so many members, in sentences.
@@ -189,6 +196,8 @@ func (h *haStatus) unclearLines() string {
 // observed returns what the output shows, in sentences.
 func (h *haStatus) observed() (out []string) {
 	switch {
+	case h.disarmed():
+		return append([]string{"ha-manager shows HA as disarmed: no node is fenced, and HA recovers no guest"}, h.faultTexts()...)
 	case len(h.active) > 0:
 		out = append(out, "ha-manager shows HA as active on "+format.List(h.active)+", which will be fenced without quorum")
 		if len(h.idle) > 0 {
@@ -197,7 +206,17 @@ func (h *haStatus) observed() (out []string) {
 	case len(h.lrms) > 0:
 		out = append(out, "ha-manager shows HA as active on no node")
 	}
-	out = append(out, h.modes...)
+	if len(h.released) > 0 {
+		out = append(out, "ha-manager shows "+format.List(h.released)+" in disarm mode")
+	}
+
+	return slices.Concat(out, h.modes, h.faultTexts())
+}
+
+// disarmed reports whether every LRM that the output shows has released its watchdog.
+func (h *haStatus) disarmed() bool { return len(h.released) > 0 && len(h.released) == len(h.lrms) }
+
+func (h *haStatus) faultTexts() (out []string) {
 	for _, f := range h.faults {
 		out = append(out, f.text)
 	}

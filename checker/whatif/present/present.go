@@ -58,7 +58,9 @@ func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
 	switch {
 	case e.Pasted != nil:
 		in.Observer = "the status"
-		err = e.Pasted.Apply(&in.Cluster)
+		if err = e.Pasted.Apply(&in.Cluster); e.Pasted.Disarmed(&in.Cluster) {
+			in.Armed = []string{}
+		}
 	case e.Healthy:
 	case e.Daemon != nil:
 		err = startFromDaemon(&in, e.Daemon, e.Cautious)
