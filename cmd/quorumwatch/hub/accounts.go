@@ -5,7 +5,9 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -118,6 +120,7 @@ func (h *hub) logout(w http.ResponseWriter, r *http.Request, by store.Token) err
 	err := h.Store.Revoke(r.Context(), by.Owner, by.ID)
 	if err == nil {
 		h.setCookie(w, h.cookie(), "", -time.Second)
+		h.setCookie(w, h.addedCookie(), "", -time.Second)
 	}
 	return redirect(w, r, "/", err)
 }
@@ -156,10 +159,8 @@ func (h *hub) replacePassword(w http.ResponseWriter, r *http.Request, by store.T
 }
 
 func (h *hub) admin(w http.ResponseWriter, r *http.Request, by store.Token) error {
-	return h.showAdmin(w, r, by, "")
-}
+	added, _ := url.ParseQuery(h.readCookie(r, h.addedCookie())) // Only a client can have changed it.
 
-func (h *hub) showAdmin(w http.ResponseWriter, r *http.Request, by store.Token, password string) error {
 	accounts, err := h.Store.Accounts(r.Context())
 	if err != nil {
 		return err
@@ -172,21 +173,33 @@ func (h *hub) showAdmin(w http.ResponseWriter, r *http.Request, by store.Token, 
 		Accounts []store.Account
 		Events   []store.Event
 		Name     string // of an account that was just made
-		Password string // its password, shown once
-	}{accounts, events, r.PostForm.Get("name"), password}})
+		Password string // its password, shown for a minute
+	}{accounts, events, added.Get("name"), added.Get("password")}})
 }
 
 // addAccount adds an account with a random password, which its owner can change.
-func (h *hub) addAccount(w http.ResponseWriter, r *http.Request, by store.Token) error {
+func (h *hub) addAccount(w http.ResponseWriter, r *http.Request, _ store.Token) error {
 	password := strings.ToLower(rand.Text()[:16])
 	if err := h.Store.AddAccount(r.Context(), r.PostForm.Get("name"), store.User, password); err != nil {
 		return err
 	}
-	return h.showAdmin(w, r, by, password)
+
+	// A cookie carries the password to the page, so that a reload neither adds the account again nor loses it.
+	h.setCookie(w, h.addedCookie(), url.Values{"name": {r.PostForm.Get("name")}, "password": {password}}.Encode(), time.Minute)
+	return redirect(w, r, "/admin", nil)
 }
 
+func (h *hub) addedCookie() string { return h.cookie() + "-added" }
+
 func (h *hub) setGroups(w http.ResponseWriter, r *http.Request, _ store.Token) error {
-	groups := strings.FieldsFunc(r.PostForm.Get("groups"), func(c rune) bool { return c == ',' || c == ' ' })
+	var groups []string
+	for name := range strings.SplitSeq(r.PostForm.Get("groups"), ",") {
+		if name = strings.TrimSpace(name); strings.Contains(name, " ") {
+			return &failure{http.StatusUnprocessableEntity, fmt.Sprintf("the group %q has a space", name), "put commas between groups, and - in place of a space"}
+		} else if name != "" {
+			groups = append(groups, name)
+		}
+	}
 	r.SetPathValue(logDetail, cmp.Or(strings.Join(groups, ", "), "no group"))
 	return redirect(w, r, "/admin", h.Store.SetGroups(r.Context(), r.PathValue("name"), groups))
 }

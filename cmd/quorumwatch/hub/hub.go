@@ -17,6 +17,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -56,6 +57,8 @@ type hub struct {
 	unlogged  []store.Event // These wrong passwords could not be added to the audit log. The slot of passwords guards them.
 	receiving slots
 	decoding  slots
+
+	issuing sync.Mutex // makes one key or link at a time
 }
 
 // access is who may make a request.
@@ -95,6 +98,7 @@ func (h *hub) routes() []route {
 		{"GET /account", account, h.account, ""},
 		{"POST /account/password", account, h.setPassword, "change a password"},
 		{"POST /tokens", account, h.addKey, "make an API key"},
+		{"GET /tokens/{id}/delete", account, h.askRevoke, ""},
 		{"POST /tokens/{id}/delete", account, h.revoke, "revoke a key or link"},
 
 		{"GET /admin", admin, h.admin, ""},
@@ -294,11 +298,20 @@ func (h *hub) takeNotice(w http.ResponseWriter, r *http.Request) string {
 
 // takeCookie returns the value of a cookie, and deletes it.
 func (h *hub) takeCookie(w http.ResponseWriter, r *http.Request, name string) string {
+	value := h.readCookie(r, name)
+	if value != "" {
+		h.setCookie(w, name, "", -time.Second)
+	}
+
+	return value
+}
+
+// readCookie returns the value of a cookie, or "".
+func (*hub) readCookie(r *http.Request, name string) string {
 	c, err := r.Cookie(name)
 	if err != nil {
 		return ""
 	}
-	h.setCookie(w, name, "", -time.Second)
 
 	return c.Value
 }

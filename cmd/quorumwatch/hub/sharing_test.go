@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,10 @@ func TestSharing(t *testing.T) {
 				{"bar", barOfReport},
 				{"name of a link", nameOfLink},
 				{"address of the QDevice", findsDevice},
+				{"double click", doubleClickMakesOneLink},
+				{"revoke a key", revokeAsks},
+				{"accounts and groups", accountsAndGroups},
+				{"space in a search", findsAfterSpace},
 				{"delete", deleteAsks},
 				{"withdraw", withdraw},
 				{"administrator reads nothing", administratorReadsNothing},
@@ -296,4 +301,43 @@ func removeAsks(w *world) {
 	if _, err := w.db.Document(w.Context(), public); err == nil {
 		w.Error("the document of a report without an owner is still stored")
 	}
+}
+
+// doubleClickMakesOneLink: the link that the page shows is the only one that works.
+func doubleClickMakesOneLink(w *world) {
+	path := "/reports/" + w.upload(store.Private, document(w, "prod", "192.0.2.1")).String()
+
+	w.request("owner", "POST", path+"/links", []byte("days=1&name=provider"))
+	page := w.follow("owner", w.request("owner", "POST", path+"/links", []byte("days=1&name=provider")))
+	if links := strings.Count(page, "<td>provider</td>"); links != 1 {
+		w.Errorf("%d links:\n%s", links, page)
+	}
+	w.wantStatus("anybody", regexp.MustCompile(`/s/\w+`).FindString(page), http.StatusOK)
+}
+
+func revokeAsks(w *world) {
+	page := w.follow("owner", w.request("owner", "POST", "/tokens", []byte("days=9&scope=read&name=grafana")))
+
+	asked := w.press("owner", row(page, "grafana"), "Revoke")
+	w.wantIn(w.page("owner", "/account"), "grafana")
+	w.wantIn(w.press("owner", asked, "Revoke the key"), "is revoked")
+}
+
+// accountsAndGroups: a reload shows the new password again, and a group with a space does not become two.
+func accountsAndGroups(w *world) {
+	added := w.request("administrator", "POST", "/admin/accounts", []byte("name=newcomer"))
+	for range 2 {
+		w.wantIn(w.follow("administrator", added), "The password of newcomer")
+	}
+
+	w.wantIn(w.follow("administrator", w.request("administrator", "POST", "/admin/accounts/newcomer/groups", []byte("groups=Net+Team"))), "has a space")
+	w.request("administrator", "POST", "/admin/accounts/newcomer/groups", []byte("groups=net,+ops"))
+	if groups, err := w.db.Groups(w.Context(), "newcomer"); err != nil || !slices.Equal(groups, []string{"net", "ops"}) {
+		w.Errorf("the groups are %q, %v", groups, err)
+	}
+}
+
+func findsAfterSpace(w *world) {
+	id := w.upload(store.Private, document(w, "prod", "192.0.2.1"))
+	w.wantIn(w.page("owner", "/?q=cluster:+prod"), "/reports/"+id.String())
 }

@@ -30,7 +30,7 @@ func (h *hub) issue(w http.ResponseWriter, r *http.Request, t store.Token, page 
 	}
 	t.Expires = time.Now().UTC().AddDate(0, 0, days)
 
-	secret, err := h.Store.Issue(r.Context(), t)
+	secret, err := h.issueOnce(r, t)
 	if err != nil {
 		return err
 	}
@@ -39,6 +39,31 @@ func (h *hub) issue(w http.ResponseWriter, r *http.Request, t store.Token, page 
 	h.setCookie(w, h.issuedCookie(), secret, time.Minute)
 	return redirect(w, r, page, nil)
 }
+
+// issueOnce makes a key or link. A double click sends its form twice, and the browser shows only the second answer. So the
+// second request replaces what the first has made.
+func (h *hub) issueOnce(r *http.Request, t store.Token) (string, error) {
+	h.issuing.Lock()
+	defer h.issuing.Unlock()
+
+	tokens, err := h.Store.Tokens(r.Context(), t.Owner)
+	if err != nil {
+		return "", err
+	}
+	for _, old := range tokens {
+		same := old.Scope == t.Scope && old.Name == t.Name && old.Report == t.Report
+		if same && old.Audience == t.Audience && t.Expires.Sub(old.Expires).Abs() < doubleClick {
+			if err := h.Store.Revoke(r.Context(), t.Owner, old.ID); err != nil {
+				return "", err
+			}
+		}
+	}
+
+	return h.Store.Issue(r.Context(), t)
+}
+
+// doubleClick is the longest time between the two requests of a double click on a slow line.
+const doubleClick = 3 * time.Second
 
 // takeIssued returns the link to a report that the account has just made, or with report 0 its new key. It returns nil
 // if there is none.
@@ -81,18 +106,37 @@ func (h *hub) addKey(w http.ResponseWriter, r *http.Request, by store.Token) err
 	return h.issue(w, r, store.Token{Owner: by.Owner, Scope: scope, Name: r.PostForm.Get("name"), Audience: r.PostForm.Get("audience")}, "/account")
 }
 
-// revoke removes a key, link or session. After a link it shows who can still see the report.
-func (h *hub) revoke(w http.ResponseWriter, r *http.Request, by store.Token) error {
+// ownToken returns the key, link or session that a request names.
+func (h *hub) ownToken(r *http.Request, by store.Token) (store.Token, error) {
 	tokens, err := h.Store.Tokens(r.Context(), by.Owner)
 	if err != nil {
-		return err
+		return store.Token{}, err
 	}
 	i := slices.IndexFunc(tokens, func(t store.Token) bool { return t.ID == r.PathValue("id") })
 	if i < 0 {
-		return store.ErrNotFound
+		return store.Token{}, store.ErrNotFound
 	}
 
-	t := tokens[i]
+	return tokens[i], nil
+}
+
+func (h *hub) askRevoke(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	t, err := h.ownToken(r, by)
+	if err != nil {
+		return err
+	}
+
+	return h.ask(w, r, by, "Revoke this key?", question{
+		Lines: []string{"The " + describeToken(t) + " stops working at once, also for automatic reports. " + final}, Button: "Revoke the key", Back: "/account",
+	})
+}
+
+// revoke removes a key, link or session. After a link it shows who can still see the report.
+func (h *hub) revoke(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	t, err := h.ownToken(r, by)
+	if err != nil {
+		return err
+	}
 	if err := h.Store.Revoke(r.Context(), by.Owner, t.ID); err != nil {
 		return err
 	}

@@ -103,6 +103,9 @@ type Limits struct {
 func (s *Store) Add(ctx context.Context, u Upload) (Report, error) {
 	var r Report
 	if err := s.mayShare(ctx, u.Owner, u.Audience); err != nil {
+		if refusal, ok := errors.AsType[*Error](err); ok {
+			refusal.Hint = "this key shares its reports with that group: make another key, or ask an administrator to add you to the group again"
+		}
 		return r, err
 	}
 	err := s.transact(ctx, func(tx *sql.Tx) error {

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
+	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
 // Query is a parsed search. The zero Query finds every report.
@@ -108,7 +109,7 @@ func exactly(kind byte, value string) span {
 // to:2026-12-31, and words. A report must match all of them. A word also matches the beginning of a longer one.
 func Parse(text string) (Query, error) {
 	var q Query
-	for _, field := range strings.Fields(text) {
+	for _, field := range strings.Fields(spaceAfterKey.ReplaceAllString(text, "$1:")) {
 		key, value, _ := strings.Cut(strings.ToLower(field), ":")
 		number, isNumber := strings.CutPrefix(key, "as")
 		as, notAS := strconv.ParseUint(number, 10, 32)
@@ -157,3 +158,6 @@ func network(n netip.Prefix) span {
 	}
 	return span{append([]byte{termAddress}, first...), append([]byte{termAddress}, last...)}
 }
+
+// spaceAfterKey matches a key of a search whose value follows after a space.
+var spaceAfterKey = lazyregexp.New(`(?i)\b(cluster|node|from|to): +`)
