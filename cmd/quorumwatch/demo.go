@@ -3,11 +3,14 @@ package main
 import (
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/demo"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
 )
@@ -17,6 +20,7 @@ func newDemoCommand(p *process) *cobra.Command {
 		c      demo.Config
 		length time.Duration
 		plain  bool
+		send   string
 	)
 	cmd := &cobra.Command{
 		Use:   "demo",
@@ -36,11 +40,15 @@ a slow fault with its cure, the return to Safe, and each message as it is sent.
 last link. The agents warn, and say that nodes may be fenced.
 
 --night plays one bad night twice, in about nine minutes. With the default timers nodes are fenced,
-and with the recommended ones they are not.`,
+and with the recommended ones they are not.
+
+--send sends the messages to a receiver of your configuration, so that you see them on your phone.
+They are about the cluster "demo". An alert that is open when you stop the demo stays open there.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
   quorumwatch demo --worsening                  # a line that gets worse
   quorumwatch demo --night                      # what the recommended timers prevent
+  quorumwatch demo --send ntfy --config my.yaml # the messages go to your phone
   quorumwatch demo --node b1                    # the view of the site that is cut off
   quorumwatch demo --device                     # two sites and a QDevice
   quorumwatch demo --for 30s --plain            # lines instead of a screen, for half a minute`,
@@ -55,6 +63,7 @@ and with the recommended ones they are not.`,
 	flags.BoolVar(&c.Room, "room", false, "show that tour with three nodes in one room")
 	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a line gets worse, until nodes may be fenced")
 	flags.BoolVar(&c.Night, "night", false, "show one bad night twice: without the recommended timers, and with them")
+	flags.StringVar(&send, "send", "", "send the messages to the receiver of the configuration with this `name`")
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.MarkFlagsMutuallyExclusive("device", "tour", "worsening", "night")
 	cmd.MarkFlagsMutuallyExclusive("device", "room", "worsening", "night")
@@ -65,6 +74,13 @@ and with the recommended ones they are not.`,
 		c.Software, c.Log = readVersion().Version, zerolog.Nop()
 		if !flags.Changed("node") {
 			c.Node = "" // Not every cluster has a node a1.
+		}
+
+		if send != "" {
+			var err error
+			if c.Receivers, err = p.receiverNamed(flags, send); err != nil {
+				return err
+			}
 		}
 
 		if plain || !isTerminal(p.out) {
@@ -78,4 +94,22 @@ and with the recommended ones they are not.`,
 		return watch(ctx, p, d.Run, top.Source{Report: d.Report, Caption: d.Caption, Messages: d.Messages}, plain)
 	}
 	return cmd
+}
+
+// receiverNamed returns one receiver of the configuration.
+func (p *process) receiverNamed(flags *pflag.FlagSet, name string) ([]alerts.Config, error) {
+	c, err := p.newestConfig(flags)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []alerts.Notifier
+	for _, r := range c.Alerts.Receivers {
+		all = append(all, r.Notifier)
+	}
+	if _, err := chooseNotifiers(all, []string{name}); err != nil {
+		return nil, err
+	}
+
+	return slices.DeleteFunc(slices.Clone(c.Alerts.Receivers), func(r alerts.Config) bool { return r.Notifier.String() != name }), nil
 }

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -42,6 +43,9 @@ type Config struct {
 	Night     bool   // a tour of one bad night, without the recommended timers and with them
 	Listen    []string
 	Log       zerolog.Logger // of all agents
+
+	// Receivers get the messages of all agents.
+	Receivers []alerts.Config
 
 	// Listening, if set, is called with each address at which the web page has become available.
 	Listening func(net.Addr)
@@ -155,8 +159,8 @@ func (d *Demo) configure(n *simulation.Node) {
 		}
 	}
 	c.Log = d.config.Log.With().Str("node", n.Name).Logger()
-	if d.tour() != nil {
-		c.Settings.Receivers = []alerts.Config{d.inbox.receiver()}
+	if c.Settings.Receivers = slices.Clone(d.config.Receivers); d.tour() != nil {
+		c.Settings.Receivers = append(c.Settings.Receivers, d.inbox.receiver())
 	}
 }
 
