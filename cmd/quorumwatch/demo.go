@@ -64,6 +64,7 @@ They are about the cluster "demo". An alert that is open when you stop the demo 
 	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a line gets worse, until nodes may be fenced")
 	flags.BoolVar(&c.Night, "night", false, "show one bad night twice: without the recommended timers, and with them")
 	flags.StringVar(&send, "send", "", "send the messages to the receiver of the configuration with this `name`")
+	flags.StringVar(&p.configFile, "config", "", configUsage)
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.MarkFlagsMutuallyExclusive("device", "tour", "worsening", "night")
 	cmd.MarkFlagsMutuallyExclusive("device", "room", "worsening", "night")
