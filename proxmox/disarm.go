@@ -36,7 +36,7 @@ func HasDisarm(version string) Tri {
 }
 
 // DisarmSteps returns how to close all watchdogs while the guests keep running, and how to arm HA again. The steps for
-// an unknown version of pve-ha-manager work with every version. docs/figures.md has their trials.
+// an unknown version of pve-ha-manager work with every version. checker/preflight/DESIGN.md has their trials.
 //
 // Stopping the guests of HA is no way: an LRM keeps its watchdog for a stopped service (HA/LRM.pm work).
 func DisarmSteps(version string) (disarm []manual.Step, arm manual.Step) {

@@ -268,7 +268,7 @@ const head = `# Lint
 
 Without an argument it checks this machine's corosync.conf, and ` + "`-`" + ` is standard input. With one file from each node it also shows their differences. On a node it also checks the interfaces and routes of the links.
 
-` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and [` + "`absent`" + `](whatif.md#json).
+` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and [` + "`absent`" + `](../checker/whatif/DESIGN.md#json).
 A serious finding has the severity ` + "`warning`" + `, or ` + "`critical`" + ` if Corosync does not start, and sets [the exit status](commands.md#exit-statuses).
 
 Mistakes in the file have the code [config-warning](findings.md#config-warning). ` + "`lint`" + ` shows the 200 worst.
@@ -286,7 +286,7 @@ If a file is written for Corosync 2, the answer says so. If Corosync 3 refuses t
 The advice speaks of Proxmox VE's HA on a node of Proxmox VE, or if the file has the keys that Proxmox VE writes.
 
 The agent reports the following weak points with the same codes.
-T is the [effective token timeout](glossary.md#the-token-timeout).
+T is the [effective token timeout](guide/quorum.md#the-token).
 `
 
 // blind lists weak points that a node cannot detect.

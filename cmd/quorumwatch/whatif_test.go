@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
-// TestPlanExample: the example is valid, and the commands in docs/plan.md work with it.
+// TestPlanExample: the example is valid, and the commands in docs/whatif.md work with it.
 func TestPlanExample(t *testing.T) {
 	args := []string{"plan", "--config", "../../examples/plan-corosync.conf", "--site", "a=pve1,pve2,pve3", "--site", "b=pve4,pve5"}
 	status, out, errs := runCommand(t, args...)

@@ -3,7 +3,7 @@
 // An LRM renews its watchdog only after a write to /etc/pve, and a write needs a ring that has formed. On a lossy link
 // without a spare, knet takes the link down, the ring forms again and again, and no write finishes. The nodes are then
 // fenced although they have quorum. So the figure is the longest pause of the writes while one link carries the ring
-// alone. docs/figures.md compares it with real daemons.
+// alone. DESIGN.md compares it with real daemons.
 package writes
 
 import (

@@ -120,7 +120,7 @@ func measurements(t *testing.T) (rows []map[string]float64) {
 	return rows
 }
 
-// TestCalibration compares the model with Proxmox VE's daemons. With -v it prints the figures of docs/figures.md.
+// TestCalibration compares the model with Proxmox VE's daemons. With -v it prints the figures of DESIGN.md.
 func TestCalibration(t *testing.T) {
 	dangerous, easy := 0, 0
 

@@ -497,7 +497,7 @@ func TestExample(t *testing.T) {
 // TestDocuments: the examples in the documents are valid, and there is one of every type of receiver.
 func TestDocuments(t *testing.T) {
 	types := maps.Clone(receiverTypes)
-	for _, file := range []string{"docs/agent.md", "docs/alerts.md", "docs/guide/install.md", "docs/guide/notifications.md", "docs/remote.md", "docs/clusters.md"} {
+	for _, file := range []string{"docs/agent.md", "docs/alerts.md", "docs/guide/install.md", "docs/guide/monitoring.md", "docs/remote.md", "docs/clusters.md"} {
 		text, err := os.ReadFile("../../../" + file)
 		if err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 
 // This file has the tour of a line that gets worse.
 
-// The course of link 0 to site b. Beside real daemons, its last state has let watchdogs expire (docs/figures.md).
+// The course of link 0 to site b. Beside real daemons, its last state has let watchdogs expire (checker/risk/writes/DESIGN.md).
 const (
 	healthyFor = policy.UnusualFor // A new agent takes the round trips of that time as the usual ones.
 	growsFor   = 2 * time.Minute
