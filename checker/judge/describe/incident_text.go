@@ -40,7 +40,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 
 	over := IsOver(tell.Facts, i)
 	if aboutRise(i) {
-		over = i.Unusual == nil
+		over = i.Unusual == nil || i.Verdict.Repaired
 	}
 	if over && !i.Tolerated {
 		a.Fault.Text = a.Fault.Past
