@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -42,9 +43,20 @@ type grade struct {
 
 // readGrades grades the paths of this node, and those in the bulletins.
 func readGrades(f *Facts) []grade {
+	// A large cluster has thousands of paths, and these lists are nearly always empty.
+	var stopped, recovered []uint32
+	for _, p := range f.Peers {
+		if f.corosyncStoppedOn(p.Node.ID) {
+			stopped = append(stopped, p.Node.ID)
+		}
+		if JustRecovered(f, p.Node.ID) {
+			recovered = append(recovered, p.Node.ID)
+		}
+	}
+
 	grades := make([]grade, 0, len(f.Paths)*len(f.Nodes))
 	for _, p := range f.Paths {
-		grades = append(grades, f.grade(ownReading(f, p)))
+		grades = append(grades, f.grade(ownReading(f, p), stopped))
 	}
 
 	for _, v := range f.Views {
@@ -56,7 +68,9 @@ func readGrades(f *Facts) []grade {
 			p := &v.Paths[k]
 			beforeStart := p.Node == f.Local.ID && p.Gap > 0 && p.Gap+f.Ago(v.At) >= f.Ago(f.Started)
 			if !beforeStart && f.Node(p.Node) != nil { // The peer got no answers before this agent ran.
-				grades = append(grades, f.grade(reportedReading(f, v, p)))
+				r := reportedReading(f, v, p)
+				r.outdated = p.Node == f.Local.ID || slices.Contains(recovered, v.Node) || slices.Contains(recovered, p.Node)
+				grades = append(grades, f.grade(r, stopped))
 			}
 		}
 	}
@@ -100,16 +114,15 @@ func reportedReading(f *Facts, v *checker.PeerView, p *mesh.Path) reading {
 		r.knet = checker.KnetConnected
 	}
 
-	r.outdated = p.Node == f.Local.ID || JustRecovered(f, v.Node) || JustRecovered(f, p.Node)
-
 	return r
 }
 
 // grade judges a reading. A gap or a flap leaves a link as it was: they count through the level of their place.
-func (f *Facts) grade(r reading) grade {
+// Corosync does not run on the nodes in stoppedOn.
+func (f *Facts) grade(r reading, stoppedOn []uint32) grade {
 	g := grade{Path: r.path}
 
-	stopped := f.corosyncStoppedOn(r.path.A) || f.corosyncStoppedOn(r.path.B)
+	stopped := slices.Contains(stoppedOn, r.path.A) || slices.Contains(stoppedOn, r.path.B)
 	unlinked := r.knet == checker.KnetDisconnected && (!r.probed || stopped || !f.flapping(r.path))
 
 	switch {
