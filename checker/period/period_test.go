@@ -237,6 +237,22 @@ func TestStepByStep(t *testing.T) {
 	}
 }
 
+// The old part of a large record is searched less often. A loss there keeps its figure, and about its times.
+func TestLargeRecord(t *testing.T) {
+	l := line{near: 8, far: 8, phases: []phase{{lasts: 5 * time.Minute}, {lasts: 3 * time.Minute, loss: 0.05}, {lasts: 52 * time.Minute}}}
+	periods := slices.Collect(period.Of(l.record(rand.New(rand.NewPCG(1, 8)))).Course(crossing(l)).Losses)
+	periods = slices.DeleteFunc(periods, func(p period.Period) bool { return !p.Condition.Is(period.Lossy) })
+
+	if len(periods) != 1 {
+		t.Fatalf("%d lossy periods: %+v", len(periods), periods)
+	}
+	p := periods[0]
+	early, late := start.Add(5*time.Minute).Sub(p.From), p.To.Sub(start.Add(8*time.Minute))
+	if early.Abs() > 10*time.Second || late.Abs() > 10*time.Second || math.Abs(p.Loss().Ratio()/0.05-1) > 0.25 {
+		t.Errorf("%v early, %v late: %+v", early, late, p)
+	}
+}
+
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

@@ -48,6 +48,17 @@ func (w *way) at(slot int) (trace.Sample, int) {
 	return w.series.Run(slot)
 }
 
+// readSteps counts the packets between two slots, one step at a time unless nothing changes. It returns the number of new events.
+func (k *track) readSteps(from, until int) (events int) {
+	width := k.clock.slots(step)
+	for until-from > width {
+		from += max(1, (min(k.quietUntil(), until)-from)/width) * width
+		events += k.read(from)
+	}
+
+	return events + k.read(until)
+}
+
 // read counts the packets up to a slot, or as far as the record has both directions. It returns the number of new events.
 func (k *track) read(until int) int {
 	const waitsFor = 10 * time.Second // A direction that ends earlier has no more probes.

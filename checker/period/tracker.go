@@ -52,6 +52,9 @@ const (
 	// The record is read in steps of this length.
 	step = 500 * time.Millisecond
 
+	// Changes are sought after each step if the steps that remain, times the series, are fewer than mostSearches.
+	mostSearches = 200_000
+
 	// A sound path without a lost packet gets a new Course after this time.
 	refreshEvery = 10 * time.Second
 
@@ -76,18 +79,25 @@ func (t *Tracker) Step(now time.Time, record *trace.Trace, until int) *Account {
 	t.clock.origin = now.Add(record.Start.Sub(now))
 	t.findPaths(record)
 	for t.next+width <= until {
-		t.next += width
+		from := t.next
+		t.next += width * t.stride((until-from)/width)
 		if quiet := t.quietUntil(until); quiet > t.next {
 			t.next += (quiet - t.next) / width * width
 		}
 		for _, l := range t.links {
-			l.step(t.next)
+			l.step(from, t.next)
 		}
 	}
 
 	t.account = t.publish()
 
 	return t.account
+}
+
+// stride returns how many of the remaining steps are read before changes are sought. It is 1 near the end, and in small
+// records. So the hour of a large cluster takes seconds to read, as after a restart, and its older periods are less exact.
+func (t *Tracker) stride(remaining int) int {
+	return min(1+remaining*t.series/mostSearches, remaining)
 }
 
 // findPaths gives each path of the record its track.
@@ -144,13 +154,13 @@ func (t *Tracker) quietUntil(limit int) int {
 	return limit
 }
 
-// step reads the paths of a link up to a slot, and ends the periods that have changed. Paths that lose about the same
+// step reads the paths of a link between two slots, and ends the periods that have changed. Paths that lose about the same
 // probably share their fault. Together they show its change sooner, and then all their periods end at the same time.
-func (l *link) step(until int) {
+func (l *link) step(from, until int) {
 	var losing []*track
 	events := 0
 	for _, k := range l.tracks {
-		events += k.read(until)
+		events += k.readSteps(from, until)
 		if k.earlier.events()+k.sum.events() > 0 {
 			losing = append(losing, k)
 		}
