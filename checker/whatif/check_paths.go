@@ -98,6 +98,10 @@ func pathsOf(in *Measured) (out []Path) {
 					p.Full, p.FullBytes, p.Note = &f.Probes, f.Bytes, f.Error
 					if f.Last > 0 {
 						p.baseline, _ = roundTrips(there, back, in.Trace.Slot, there.Next()-in.Trace.SlotOf(f.Last))
+
+						// Before the peer's agent has started, nothing is measured, but full-size probes are sent.
+						measured := f.Sent * p.baseline.Sent / uint64(in.Trace.SlotOf(f.Last))
+						p.Full.Sent = max(f.Received, measured)
 					}
 				}
 			}

@@ -152,15 +152,20 @@ func TestBothSizes(t *testing.T) {
 }
 
 // TestDeadLinkIsNoHole checks that a dead link is not taken for an MTU black hole. An agent counts the full-size probes of the last ten
-// seconds, and a link that died within them lost small ones as well.
+// seconds, and a link that died within them lost small ones as well. So did a peer whose agent did not run.
 func TestDeadLinkIsNoHole(t *testing.T) {
-	for dead, hole := range map[time.Duration]bool{0: true, 4 * time.Second: false, 10 * time.Second: false} {
+	for _, test := range []struct {
+		dead  time.Duration
+		state trace.State
+		hole  bool
+	}{{0, trace.Lost, true}, {4 * time.Second, trace.Lost, false}, {10 * time.Second, trace.Lost, false}, {7 * time.Second, trace.Unknown, false}} {
+		dead, hole := test.dead, test.hole
 		slots := func(d time.Duration) int { return int(d / (50 * time.Millisecond)) }
 		x := &trace.Trace{Slot: 50 * time.Millisecond, Paths: map[trace.Path]*trace.Series{}}
 		for _, p := range []trace.Path{{From: 1, To: 2}, {From: 2, To: 1}} {
 			s := &trace.Series{}
 			s.Append(slots(time.Hour-dead), trace.Sample{State: trace.Arrived, Delay: time.Millisecond})
-			s.Append(slots(dead), trace.Sample{State: trace.Lost})
+			s.Append(slots(dead), trace.Sample{State: test.state})
 			x.Paths[p] = s
 		}
 		c, err := ReadCluster("c", votes("", 1, 1), nil, "")
