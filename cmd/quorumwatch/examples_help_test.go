@@ -105,6 +105,7 @@ func TestExamplesRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(dir)
+	environ := []string{"QUORUMWATCH_STATE_DIR=" + dir, `QUORUMWATCH_ALERTS_RECEIVERS=[{type: ntfy, url: "http://127.0.0.1:9/x"}]`}
 	ran := map[string]bool{}
 	for _, e := range all {
 		call := strings.Join(e.words, " ")
@@ -128,7 +129,7 @@ func TestExamplesRun(t *testing.T) {
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		root := newRootCommand(&process{in: strings.NewReader(""), out: io.Discard, err: io.Discard, environ: []string{`QUORUMWATCH_ALERTS_RECEIVERS=[{type: ntfy, url: "http://127.0.0.1:9/x"}]`}})
+		root := newRootCommand(&process{in: strings.NewReader(""), out: io.Discard, err: io.Discard, environ: environ})
 		root.SetArgs(e.words)
 		err := root.ExecuteContext(ctx)
 		cancel()

@@ -174,7 +174,7 @@ func (r *preflightRun) state(ctx context.Context) (*preflight.State, error) {
 		return nil, err
 	}
 	agentAnswers := err == nil
-	if _, isStranger := errors.AsType[*agentapi.StrangerError](err); isStranger {
+	if _, isStranger := errors.AsType[*agentapi.StrangerError](err); isStranger || agent == nil { // Without an agent, the configuration is at fault.
 		printError(r.err, err)
 	}
 
