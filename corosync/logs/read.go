@@ -29,8 +29,12 @@ func Read(r io.Reader, latest time.Time, each func(Event)) error {
 // bufferSize limits the length of a line. JSON needs about 1,500 bytes for a line of 100.
 const bufferSize = 64 << 10
 
-// yearReference returns the middle of the twelve months that end with latest.
-func yearReference(latest time.Time) time.Time { return latest.AddDate(0, -6, 1) }
+// yearReference returns the middle of the twelve months that end a day after latest. Six months may be shorter than half a year.
+func yearReference(latest time.Time) time.Time {
+	const day = 24 * time.Hour
+
+	return latest.Add(day - 365*day/2)
+}
 
 // readLines calls entry for each entry in a machine-readable format of the journal, and text for every other line.
 func readLines(b *bufio.Reader, entry func(Event), text func(string)) error {
