@@ -227,7 +227,7 @@ func resetOf(n *checker.HANode) string {
 
 // lastFence returns the newest fence of a node in the present outage, or nil.
 func lastFence(r *checker.Report, node uint32) *outage.Reset {
-	if r.Outage == nil {
+	if !r.Outage.Open() {
 		return nil
 	}
 

@@ -146,4 +146,9 @@ func TestMapAfterFence(t *testing.T) {
 			t.Errorf("the site lacks %q: %s", want, faults)
 		}
 	}
+
+	r.Outage.Phase = outage.PhaseEnded
+	if n := view.NewMap(r).Sites[1].Nodes[0]; n.Fenced != "" {
+		t.Errorf("the map keeps the fence of an outage that has ended: %+v", n)
+	}
 }

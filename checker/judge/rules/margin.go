@@ -90,12 +90,11 @@ func lowMarginFinding(f *facts.Facts, w *margin.Window) checker.Finding {
 		},
 	}
 
-	switch rings := f.Virtual.Rings; {
+	switch {
 	case w.TokenLosses > 0:
 		found.Title = format.Textf("Corosync lost the token %s in the last 10 min", TimesText(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
-		found.Title = format.Textf("the paths were bad enough to lose the token: %.0f of %d runs of the model lost it in the last 10 min",
-			w.LossShare*float64(rings), rings)
+		found.Title = format.Textf("in the last 10 min the network was so bad that Corosync could have lost the token")
 	default:
 		found.Title = format.Textf("the token stayed away for up to %s in the last 10 min, and its timeout is %s", w.Gap, f.Token)
 	}

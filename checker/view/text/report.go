@@ -357,7 +357,7 @@ func (p *printer) worstTen(m *checker.Margin) string {
 		text += fmt.Sprintf(" (%s to %s on link %d, %s)", w.From.Name, w.To.Name, w.Link, w.At.Format("15:04:05"))
 	}
 	if w.LossShare > 0 {
-		text += fmt.Sprintf("; %.0f of %d runs of the model lost it", w.LossShare*float64(m.Rings), m.Rings)
+		text += fmt.Sprintf("; the chance of losing it was %s", format.Share(w.LossShare))
 	}
 	if w.TokenLosses > 0 {
 		text += fmt.Sprintf("; token losses of Corosync: %d", w.TokenLosses)
