@@ -30,7 +30,7 @@ var (
 	oneLink  = regexp.MustCompile(`(?:^Link|on link) (\d)`)
 
 	oneGroup  = regexp.MustCompile(`between each two of ` + list)
-	twoGroups = regexp.MustCompile(`between ` + list + ` on one side and ` + list + ` on the other|between ([a-z]\d) and ([a-z]\d)`)
+	twoGroups = regexp.MustCompile(`between ` + list + ` on one side and ` + list + ` on the other|between ([a-z]\d) and (?:each of ` + list + `|([a-z]\d))`)
 
 	// aboutNodes are the sentences that blame nodes.
 	aboutNodes = regexp.MustCompile(strings.Join([]string{
@@ -72,7 +72,7 @@ func read(i explain.Incident, conf *corosync.Config) (claim, error) {
 		c.pairs = pairsOf(nodeName.FindAllString(m[1], -1), nodeName.FindAllString(m[1], -1))
 	}
 	for _, m := range twoGroups.FindAllStringSubmatch(text, -1) {
-		c.pairs = append(c.pairs, pairsOf(nodeName.FindAllString(m[1]+m[3], -1), nodeName.FindAllString(m[2]+m[4], -1))...)
+		c.pairs = append(c.pairs, pairsOf(nodeName.FindAllString(m[1]+m[3], -1), nodeName.FindAllString(m[2]+m[4]+m[5], -1))...)
 	}
 	for _, p := range c.pairs {
 		c.nodes = append(c.nodes, p[:]...)
