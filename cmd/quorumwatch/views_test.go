@@ -202,8 +202,8 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 
 // compareNodes compares all nodes with the message. Each counts for itself, so their figures may differ a little.
 func (w *cureWatch) compareNodes(t *testing.T) {
-	if !strings.Contains(w.message.Text, w.settings[0]) {
-		t.Errorf("the message lacks %q:\n%s", w.settings[0], w.message.Text)
+	if !strings.Contains(w.message.Text, "quorumwatch advise") { // compareRecord checks that this prints the setting.
+		t.Errorf("the message does not lead to the setting:\n%s", w.message.Text)
 	}
 
 	first := w.nodes[0].report

@@ -28,14 +28,13 @@ func TestRestartsOfNodes(t *testing.T) {
 	}{
 		{name: "power failure", nodes: everyNode, waits: []int{4, 4, 4, 45, 10}},
 		{name: "power failure, slow boot", nodes: everyNode, waits: []int{45, 45, 15, 15, 70}, want: []string{
-			"1 firing new", "1 firing repeat", "1 firing repeat", // a1 is alone, and a2 still finds no quorum.
+			"1 firing new", // a1 is alone. That a2 finds no quorum either is no news.
 			"1 firing update", "1 resolved",
 		}},
 		{name: "fenced cluster", nodes: everyNode, cut: true, waits: []int{4, 10, 4, 20, 540}, want: []string{
 			"firing new", "firing new", "firing new", "firing new", "firing new", // Each node was alone,
 			"firing repeat", "firing repeat", "firing repeat", "firing repeat", "firing repeat", // and had no quorum.
-			"firing repeat",                                            // Three have it again before the others return.
-			"firing update",                                            // All have.
+			"firing update",                                            // They have it again.
 			"resolved", "resolved", "resolved", "resolved", "resolved", // The limit on messages holds some of them back.
 		}},
 		{name: "reboot of a site", nodes: "b1 b2", clean: true, waits: []int{10, 15}},

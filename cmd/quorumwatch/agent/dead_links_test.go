@@ -22,7 +22,7 @@ func TestMessagesNameTheLinkThatDiedFirst(t *testing.T) {
 	}{
 		"clean":          {allFour, 0, 5 * time.Second, []string{"lost contact"}},
 		"lossy":          {nil, 0.03, 35 * time.Second, []string{"[warning]", "lost contact"}},
-		"too bad for HA": {allFour, 0.15, 14 * time.Second, []string{"too bad for HA"}},
+		"too bad for HA": {allFour, 0.15, 14 * time.Second, []string{"too unreliable for HA"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBadLineWorld(t, 2, tt.armed, func(w badLineWorld) {

@@ -406,7 +406,7 @@ func TestStoppedQdeviceBesideStoppedAgent(t *testing.T) {
 				if len(open) != 1 {
 					t.Fatalf("a1 has %v", open)
 				}
-				wantWords(t, open[0].Advice.String(), "enable --now corosync-qdevice` on b2")
+				wantWords(t, open[0].Advice.String(), "on b2: `systemctl enable --now corosync-qdevice`")
 			})
 		})
 	}

@@ -40,7 +40,7 @@ func TestNights(t *testing.T) {
 			switch {
 			case took > patience:
 				t.Errorf("step %d took %v", n, took)
-			case n == warned && (!says("set the timers for a bad line") || says("disarm")):
+			case n == warned && (!says("quorumwatch advise") || !strings.Contains(status, "set the timers for a bad line") || says("disarm")):
 				t.Error("the warning does not offer the timers")
 			case n == fenced && !off:
 				t.Error("no node was fenced with the default timers")

@@ -118,6 +118,7 @@ func startWithPast(t testing.TB, dir string, p past) (self *role, where string) 
 	where = self.ask("where")
 
 	await(t, where+"/incident/last", 0)
+	await(t, where+"/api/v1/trace", 0)
 	await(t, where+"/api/v1/history?last="+p.length.String(), 10_000)
 
 	self.oldestReport() // The start does not count.

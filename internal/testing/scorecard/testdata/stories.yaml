@@ -116,7 +116,7 @@
   told:
     - {by: 25s, severity: critical, kind: cut}
     - {after: 45s, by: 60s, phase: recovered}
-  never: [too bad for HA]
+  never: [too unreliable for HA]
   most: 6
   keeps: ["true", no alarm after the repair, no early all-clear, taken back]
 
