@@ -35,7 +35,10 @@ func byBenefit(hints []problem) []problem {
 		return len(benefits) + 1
 	}
 
-	return slices.SortedStableFunc(slices.Values(hints), func(a, b problem) int { return cmp.Compare(rank(a), rank(b)) })
+	sorted := slices.Clone(hints)
+	slices.SortStableFunc(sorted, func(a, b problem) int { return cmp.Compare(rank(a), rank(b)) })
+
+	return sorted
 }
 
 // bestImprovement returns the weak point whose fix helps most, or nil. After what the cluster lacks, serious ones come first.
