@@ -52,9 +52,11 @@ func (d *draft) cleared() {
 	d.sign("The incident ends after " + format.Rough(i.Calm.Duration()) + " without a fault.")
 }
 
-// outlasts reports whether a fault goes on after its alarm, as a queue or the fault of one link may.
+// outlasts reports whether a fault goes on after its alarm, as a queue, the loss from before a cut, or the fault of one link may.
 func outlasts(i *checker.Incident) bool {
-	return i.Queue.Full() || incident.AsksForWork(i.Instruction) && i.Place.Link != incident.AllLinks
+	stillLoses := i.Cause == incident.Cut && i.Instruction.Action == incident.ActionStopLoss
+
+	return i.Queue.Full() || stillLoses || incident.AsksForWork(i.Instruction) && i.Place.Link != incident.AllLinks
 }
 
 // stillBroken returns the faults that outlast an alarm: its own, dead links, and the link that was too unreliable for HA.

@@ -116,13 +116,16 @@ func (s *situation) safeHeadline() facts.Headline {
 	return h
 }
 
-// repairSoon says how urgent a fault is that Corosync tolerates. It is empty for any other.
+// repairSoon says how urgent a fault is that Corosync tolerates, or that has stopped growing. It is empty for any other.
 func repairSoon(i *checker.Incident) format.Text {
-	if !i.Tolerated {
-		return format.Text{}
+	switch {
+	case i.Tolerated:
+		return format.TextOf("the fault has not ended: repair it this week")
+	case i.StaysUnusual() && !i.Worsens():
+		return format.TextOf("the round trips are steady")
 	}
 
-	return format.TextOf("the fault has not ended: repair it this week")
+	return format.Text{}
 }
 
 // easedHeadline names the fault that goes on, and says why the cluster is not called safe yet.

@@ -79,7 +79,7 @@ func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
 		return false
 	}
 
-	loss := lineAt(f, i, i.Fault.Where).Loss
+	loss := lossAroundCut(f, i)
 	hurts := f.Line().Hurts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
 	matters := hurts || policy.Packets(loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
 	whole := f.Split == nil && !facts.AwaitsRing(f) && len(facts.NonMembers(f)) == 0
@@ -90,9 +90,24 @@ func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
 
 // LossAfterCut words that loss.
 func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
-	loss := lineAt(f, i, i.Fault.Where).Loss
+	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(lossAroundCut(f, i).Ratio()))
+}
 
-	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(loss.Ratio()))
+// lossAroundCut returns the loss on the paths of a cut. The periods learn of its end a second after the probes. Until then
+// the paths have no line, and the loss from before the cut counts.
+func lossAroundCut(f *facts.Facts, i *checker.Incident) period.Count {
+	loss := lineAt(f, i, i.Fault.Where).Loss
+	if loss.Lost > 0 || f.In.Periods == nil {
+		return loss
+	}
+
+	for _, c := range f.In.Periods.Courses {
+		if c.DownFor() > 0 && c.Present.Condition.Is(period.Lossy) && i.Place.Concerns(incident.Path(c.Path)) {
+			return c.Present.Loss()
+		}
+	}
+
+	return loss
 }
 
 // lineHabit words what a line does, as the rest of a clause about its paths.

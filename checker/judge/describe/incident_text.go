@@ -48,6 +48,9 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	if outcome.IsZero() && !aboutRise(i) {
 		a.Fault = withCourse(tell.Facts, i, a.Fault)
 	}
+	if LossOutlastsCut(tell.Facts, i) {
+		a.Fault.Text = LossAfterCut(tell.Facts, i)
+	}
 	addRise(&a, i)
 
 	onPaths := !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown

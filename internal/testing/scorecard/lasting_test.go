@@ -225,6 +225,11 @@ func TestLossOutlastsCut(t *testing.T) {
 				}
 			}
 
+			for _, m := range p.sent() {
+				if strings.Contains(m.Subject, "[recovering]") {
+					p.t.Errorf("%d links: %s", links, m.Subject)
+				}
+			}
 			if status := p.Nodes[0].Agent().Report().Standing; !incident.AsksForWork(status.Instruction) {
 				p.t.Errorf("%d links: %s; %s", links, status.Headline, status.Advice)
 			} else {

@@ -165,6 +165,7 @@
     - {from: 60s, until: 185s, what: silence, nodes: [3, 4], link: 1}
   tail: 220s
   told:
+    - {by: 55s, severity: warning}
     - {after: 60s, by: 66s, severity: critical, says: repair link 1}
     - {after: 300s, says: guests run again}
   never: [the network of, still missing]
