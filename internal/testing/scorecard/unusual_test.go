@@ -87,7 +87,7 @@ func TestLinesThatGetWorse(t *testing.T) {
 		toldBy time.Duration
 		says   string
 	}{
-		"jitter grows slowly": {jitter(60*s, 1, 900*s), 259 * s, `jitters: round trips take .* to .*, usually 8.* ms, and have grown for`},
+		"jitter grows slowly": {jitter(60*s, 1, 900*s), 259 * s, `is getting worse: round trips take .* to .*, usually 8.* ms`},
 		"jitter grows":        {jitter(60*s, 6, 260*s), 180 * s, `round trip`},
 		"gaps grow":           {gaps, 160 * s, `stopped for|has gaps`},
 		"loss grows":          {loss, 150 * s, `loses`},
