@@ -14,6 +14,9 @@ import (
 // opening begins with three sentences: what happened, why, and what to do. The rest of the summary follows.
 func (l *Logs) opening(f *fault, summary []statement, advice []string) []string {
 	out := texts(summary)
+	if len(out) == 0 { // The lines that would prove it are missing.
+		out = []string{"These logs show trouble, but too few lines to tell what happened."}
+	}
 	if f.series != nil {
 		out[0] = withClause(out[0], l.howOften(f.series))
 	}
