@@ -202,7 +202,7 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 func (c *check) measureLonger() NextStep {
 	need := c.Check.Need.Duration()
 	step := NextStep{
-		Text:    "measure for " + format.Round(need) + ", including a backup or migration",
+		Text:    "measure for " + format.Whole(need) + ", including a backup or migration",
 		Command: "quorumwatch check --for " + strings.TrimSuffix(need.String(), "0m0s"),
 	}
 

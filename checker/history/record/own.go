@@ -137,8 +137,8 @@ func (r *Recorder) fate(now time.Time, o *ownPath, k *track, slot int, s stats.S
 	return trace.Sample{}, true
 }
 
-// awayNodes returns the peers whose silence says nothing about the network: those whose agent has ended, and those outside
-// of the membership that no incident is about. They are being rebooted, are off, or have yet to join.
+// awayNodes returns the peers whose silence says nothing about the network: those whose agent has ended, and missing ones
+// that no incident is about. They are being rebooted, are off, have yet to join, or have no agent yet.
 func awayNodes(rep *checker.Report) map[uint32]bool {
 	var away map[uint32]bool
 	for i := range rep.Cluster.Nodes {
@@ -148,7 +148,8 @@ func awayNodes(rep *checker.Report) map[uint32]bool {
 		})
 
 		agentGone := n.Agent == checker.AgentStopped || n.Agent == checker.AgentSilent
-		if agentGone || (n.Member == checker.No && !explained) {
+		missing := n.Member == checker.No || n.Agent == checker.AgentUnknown
+		if agentGone || missing && !explained {
 			if away == nil {
 				away = map[uint32]bool{}
 			}
