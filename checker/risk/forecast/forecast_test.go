@@ -213,6 +213,38 @@ func TestPastFaultsAreNotExpected(t *testing.T) {
 	}
 }
 
+// The whole record keeps a dead link, whose spare may be lossy. It leaves out what makes a cut of all links.
+func TestPastKeepsDeadLinks(t *testing.T) {
+	const s = time.Second
+	type span struct{ from, until time.Duration }
+
+	c := fitCluster(3*s, 0, 2, 2, 1)
+	for name, test := range map[string]struct {
+		down [2]span
+		gaps [2]int
+	}{
+		"one link":              {[2]span{{60 * s, 160 * s}}, [2]int{1, 0}},
+		"both":                  {[2]span{{60 * s, 160 * s}, {60 * s, 160 * s}}, [2]int{0, 0}},
+		"the spare for a while": {[2]span{{60 * s, 160 * s}, {100 * s, 120 * s}}, [2]int{1, 0}},
+		"overlapping":           {[2]span{{60 * s, 100 * s}, {80 * s, 120 * s}}, [2]int{0, 0}},
+		"in turn":               {[2]span{{60 * s, 100 * s}, {120 * s, 160 * s}}, [2]int{1, 1}},
+	} {
+		rec := record(c, nil, 5*time.Minute, all, 0, rand.New(rand.NewPCG(1, 1)))
+		for _, p := range acrossSites(c) {
+			if down := test.down[p.Link]; down.until > 0 {
+				rec.Paths[p] = rec.Paths[p].With([]trace.Stretch{{Sample: trace.Sample{State: trace.Lost}, From: rec.SlotOf(down.from), Until: rec.SlotOf(down.until)}})
+			}
+		}
+
+		sample := model.SourceOf(c, rec).Past(c.Paths())
+		for _, p := range acrossSites(c) {
+			if got := sample.Path(p).Gaps; len(got) != test.gaps[p.Link] {
+				t.Errorf("%s: %v has the gaps %v, want %d", name, p, got, test.gaps[p.Link])
+			}
+		}
+	}
+}
+
 // The cost of a forecast: one sample, and as many rounds as there is time for. The record has all paths.
 func BenchmarkForecast(b *testing.B) {
 	for _, loss := range []float64{0, 0.001, 0.05} {

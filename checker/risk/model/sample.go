@@ -63,6 +63,9 @@ type Source struct {
 
 	// Token is the token timeout. A longer downtime is a cut.
 	Token time.Duration
+
+	// withDeadLinks keeps the times in which a link was down, and another one was not.
+	withDeadLinks bool
 }
 
 // SourceOf returns the source of a whole record.
@@ -70,8 +73,13 @@ func SourceOf(c Cluster, record *trace.Trace) Source {
 	return Source{Record: record, Periods: period.Of(record), Token: c.Timeouts.Token}
 }
 
-// Past returns the whole record of some paths, with all their periods.
-func (from Source) Past(paths []trace.Path) *Sample { return from.Since(paths, from.Record.Start) }
+// Past returns the whole record of some paths, with all their periods. It has the failures of single links, too: a setting
+// decides what they cost.
+func (from Source) Past(paths []trace.Path) *Sample {
+	from.withDeadLinks = true
+
+	return from.Since(paths, from.Record.Start)
+}
 
 // Since returns the record of some paths from a time on, with all their periods.
 func (from Source) Since(paths []trace.Path, begin time.Time) *Sample {

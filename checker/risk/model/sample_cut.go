@@ -124,6 +124,7 @@ func (c *cutter) inBurst(slot int) bool {
 type downtime struct {
 	from, until int
 	isGap       bool
+	bypassed    bool // Another link has worked meanwhile.
 }
 
 // downtimes returns those of a path from a slot on, and when the last one before that ended.
@@ -134,16 +135,29 @@ func (c *cutter) downtimes(p trace.Path, first int) (all []downtime, earlier tim
 			earlier = o.To
 		} else if packetsOf(p, &o).Lost > 0 {
 			open := course.IsDown && k == len(course.Downtimes)-1
-			if all = append(all, downtime{c.slotOf(o.From), until, o.Length() <= c.Token && !open}); all[len(all)-1].isGap {
+			d := downtime{c.slotOf(o.From), until, o.Length() <= c.Token && !open, c.withDeadLinks && c.bypassed(course.Path, o)}
+			if all = append(all, d); d.isGap {
 				gaps++
 			}
 		}
 	}
 	for k := range all {
-		all[k].isGap = all[k].isGap && gaps >= recurs
+		all[k].isGap = all[k].isGap && gaps >= recurs || all[k].bypassed
 	}
 
 	return all, earlier
+}
+
+// bypassed reports whether another link of a path's nodes was not down with it, or only for a clearly shorter time. So of the
+// downtimes that make a cut together, at least one is not bypassed.
+func (c *cutter) bypassed(p period.Path, down period.Period) bool {
+	downToo := func(o period.Period) bool {
+		return o.From.Before(down.To) && o.To.After(down.From) && o.Length() >= down.Length()-c.Token
+	}
+
+	return slices.ContainsFunc(c.Periods.Courses, func(other *period.Course) bool {
+		return other.A == p.A && other.B == p.B && other.Link != p.Link && !slices.ContainsFunc(other.Downtimes, downToo)
+	})
 }
 
 // sample returns what a path does in its parts.
