@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -112,6 +113,8 @@ func warningClauses(f *facts.Facts) []format.Text {
 	switch {
 	case own.Basis == checker.BasisUnknown:
 		return []format.Text{contact, format.TextOf("the QDevice decides who keeps quorum")}
+	case !own.Quorate && f.Danger.Has(outage.NoQuorum): // An earlier cut has cost it.
+		return []format.Text{contact, stoppedClause(f, here)}
 	case own.Quorate:
 		fate.Who, fate.Verb, fate.In = facts.SubjectAfter(here, f, far), checker.KeepsQuorum, nil
 	case len(o.Keeps)+len(o.Undecided) == 0:

@@ -39,6 +39,9 @@ type history struct {
 	// guessed says that Corosync had not decided about this side at the time of the last news.
 	guessed bool
 
+	// lacked says that this node had no quorum at that time.
+	lacked bool
+
 	// fencing is true while a watchdog is about to run out.
 	fencing bool
 
@@ -62,6 +65,7 @@ func (o *Outage) enter(in *Input, phase Phase, at time.Time, d Detail) {
 	}
 	announced := phase == PhaseUnstable || phase == PhaseFenced && o.toldLastLink
 	o.guessed = !announced && !in.Danger.Decided
+	o.lacked = in.Danger.Has(NoQuorum)
 	o.notePhase()
 }
 
@@ -89,8 +93,10 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	// A ring that forms again and again has a new threat and a new result all the time.
 	badLink, fences := d.FaultyLastLink || d.Has(BadLastLink), o.fencing || d.Rebooting
 	onLastLink := o.toldLastLink && (badLink || fences)
-	restless := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine || len(o.recent) >= policy.MaxMessages
-	corrects := o.guessed || o.Detail.Result && in.Now.Sub(o.At) < policy.CorrectsWithin
+	returns := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine
+	restless := returns || len(o.recent) >= policy.MaxMessages
+	regained := o.lacked && !d.Loses && !returns
+	corrects := o.guessed || regained || o.Detail.Result && in.Now.Sub(o.At) < policy.CorrectsWithin
 
 	switch forced := d.Find(Forced, 0); {
 	case forced != nil: // Nothing else matters. Its result may follow a moment later.
@@ -186,6 +192,8 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 		return lasts || t.Near && apart
 	case o.toldUnstable && in.Cause.Stalls: // Any node may lose its quorum for some seconds, and that message has told it.
 		return t.Kind != CutOff && in.Now.Sub(t.Since) >= policy.OutlastsStalls
+	case t.Kind == CutOff && o.lacked && in.Danger.Has(NoQuorum): // This side has no quorum to lose, as when its nodes are fenced one by one.
+		return false
 	case t.Kind == CutOff: // A warning that has had no result yet stands for it.
 		return !restless && (o.Phase != PhaseDanger || apart)
 	case t.Kind == Lost:
