@@ -48,10 +48,13 @@ func (d *draft) fenced() {
 	d.news = d.fenceNews()
 
 	// The reader must learn whether this side has quorum. The clauses about the other side are the news.
-	if o := d.Report.Outcome; o != nil && len(o.Partitions) > 0 {
+	o, s := d.Report.Outcome, d.Report.Standing
+	if o != nil && len(o.Partitions) > 0 {
 		d.say("%s", o.Quorum(o.Partitions[0]))
+	} else if s != nil { // A node that has just booted has seen no cut.
+		d.sayNew(s.Summary)
 	}
-	if s := d.Report.Standing; s != nil {
+	if s != nil {
 		d.todo(checker.WordingOf(s.Instruction, s.Advice.String()))
 	}
 
@@ -66,9 +69,7 @@ func (d *draft) fences() {
 		return
 	}
 
-	for _, clause := range d.fenceSummary() {
-		d.say("%s", clause)
-	}
+	d.sayNew(d.fenceSummary())
 	d.fencedGuests()
 }
 

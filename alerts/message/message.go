@@ -123,6 +123,16 @@ func (d *draft) sentence(clause string) string { return view.SentenceAbout(d.Rep
 // say adds a sentence. It adds nothing if the first argument is empty.
 func (d *draft) say(layout string, args ...any) { d.add(Line{}, layout, args) }
 
+// sayNew adds the clauses that the message does not have yet.
+func (d *draft) sayNew(clauses []format.Text) {
+	for _, clause := range clauses {
+		inNews := slices.ContainsFunc(d.news, func(t format.Text) bool { return t.String() == clause.String() })
+		if !inNews && !slices.Contains(d.lines, Line{Text: d.sentence(clause.String())}) {
+			d.say("%s", clause)
+		}
+	}
+}
+
 // mention is say for a sentence that a long text does without.
 func (d *draft) mention(layout string, args ...any) { d.add(Line{spare: true}, layout, args) }
 

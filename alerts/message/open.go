@@ -101,9 +101,7 @@ func (d *draft) fault() {
 		d.running()
 	case r.Standing != nil && len(r.Standing.Summary) > 0: // This is a second fault, and the reader may see no other message.
 		told = append(told, incident.EffectOutcome)
-		for _, clause := range r.Standing.Summary {
-			d.say("%s", clause)
-		}
+		d.sayNew(r.Standing.Summary)
 	case r.Outcome != nil && (d.Severity == checker.Critical || d.acrossCut()):
 		told = append(told, incident.EffectOutcome, incident.EffectOther)
 		d.say("%s", r.Outcome.Text)
