@@ -30,7 +30,7 @@ type unusualPlace struct {
 // unusualPlaces returns the places of the unusual paths. Paths cross the limit one after the other, so those that are only
 // raised count for the place, too. All nodes have the same paths from the bulletins, and so find the same places.
 func (s *State) unusualPlaces(e *Evidence) (found []unusualPlace) {
-	if !slices.ContainsFunc(e.Raised, s.isUnusual) {
+	if !slices.ContainsFunc(e.Raised, func(r RaisedPath) bool { return s.isUnusual(e, r) }) {
 		return nil
 	}
 
@@ -56,7 +56,7 @@ func (s *State) unusualPlaces(e *Evidence) (found []unusualPlace) {
 	}
 
 	for _, p := range places {
-		if rise, ok := s.worstRise(e.Raised, p); ok {
+		if rise, ok := s.worstRise(e, p); ok {
 			there := slices.DeleteFunc(slices.Clone(paths), func(x Path) bool { return !p.crosses(x) })
 			found = append(found, unusualPlace{p.usual(e.Nodes), there, rise})
 		}
@@ -66,21 +66,23 @@ func (s *State) unusualPlaces(e *Evidence) (found []unusualPlace) {
 }
 
 // isUnusual reports whether a raised path counts as unusual. One that jitters need not wait its minute if its delay is an
-// incident already: that would read as ended in each pause.
-func (s *State) isUnusual(r RaisedPath) bool {
-	delays := func(i Incident) bool { return i.shown() && i.Cause == Delay && i.Place.crosses(r.Path) }
+// incident already, here or on a peer: that would read as ended in each pause.
+func (s *State) isUnusual(e *Evidence, r RaisedPath) bool {
+	here := func(i Incident) bool { return i.shown() && i.Cause == Delay && i.Place.crosses(r.Path) }
+	there := func(t PeerIncident) bool { return t.Cause == Delay && t.Named.crosses(r.Path) }
+	delays := slices.ContainsFunc(s.Open, here) || slices.ContainsFunc(e.Peers, there)
 
-	return r.Unusual || r.Growing && r.Jitters && slices.ContainsFunc(s.Open, delays)
+	return r.Unusual || r.Growing && r.Jitters && delays
 }
 
 // worstRise returns the figures of the worst unusual path of a place. The place grows while any of them does. Its usual
 // is the highest of theirs, so that it stays when another path becomes the worst.
-func (s *State) worstRise(all []RaisedPath, p Place) (worst policy.Rise, ok bool) {
+func (s *State) worstRise(e *Evidence, p Place) (worst policy.Rise, ok bool) {
 	var growing bool
 	var grownFor, usual format.Seconds
 
-	for _, r := range all {
-		if !p.crosses(r.Path) || !s.isUnusual(r) {
+	for _, r := range e.Raised {
+		if !p.crosses(r.Path) || !s.isUnusual(e, r) {
 			continue
 		}
 		growing, grownFor, usual = growing || r.Growing, max(grownFor, r.GrownFor), max(usual, r.Usual.Mean)
