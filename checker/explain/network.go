@@ -653,6 +653,10 @@ func (n *node) hasHoles(f *fault) bool {
 				return true
 			}
 			isDown[key] = false
+		case logs.LinkReset: // It comes with the line about a link that is up again.
+			if _, wasDown := isDown[key]; !wasDown && s.At.After(settled) && s.At.After(f.from) {
+				return true
+			}
 		case logs.NoLinks:
 			during := s.At.After(f.from) && s.At.After(settled)
 			if during && !s.around(clockNoise, logs.LinkDown, logs.CorosyncStop, logs.ConfigReload) && !s.around(time.Second, logs.LinkUp, logs.LinkReset) {

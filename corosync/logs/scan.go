@@ -146,7 +146,10 @@ func (s *scan) line(raw string) {
 
 // beginsEntry reports whether a line without a time of day is a line of the log, and so not the rest of a message.
 func beginsEntry(line string) bool {
-	return strings.Contains(line, "-- Boot ") || strings.HasPrefix(strings.TrimLeft(line, margin), "[") && sinceBoot.MatchString(line)
+	text := strings.TrimLeft(line, margin)
+	text = text[len(numberedMatch.FindString(text)):]
+
+	return strings.Contains(line, "-- Boot ") || strings.HasPrefix(text, "[") && sinceBoot.MatchString(text)
 }
 
 // begins reports whether a time stamp is that of a log line, and not a time within some text.
