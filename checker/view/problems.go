@@ -58,6 +58,7 @@ func problemsOf(r *checker.Report) (now, later []problem) {
 		}
 	}
 
+	later = slices.Grow(later, len(r.Findings))
 	for k := range r.Findings {
 		switch f := &r.Findings[k]; {
 		case f.Incident != "":

@@ -95,6 +95,7 @@ type Trouble struct {
 }
 
 func troubles(problems []problem) (all []Trouble) {
+	all = slices.Grow(all, len(problems))
 	for _, p := range problems {
 		all = append(all, trouble(p))
 	}
