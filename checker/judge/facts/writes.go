@@ -84,7 +84,15 @@ func (f *Facts) IsDown(p incident.Path) bool {
 }
 
 // isCut reports whether a path is down, and passes no probes either. knet also takes a path down that only loses some.
-func (f *Facts) isCut(p incident.Path) bool { return f.Damage[p] == CarriesNothing && f.IsDown(p) }
+// The bulletins of others may lag behind the silence of an end that this node sees itself.
+func (f *Facts) isCut(p incident.Path) bool {
+	silent := func(node uint32) bool {
+		peer := f.Peer(node)
+		return peer != nil && peer.Out && peer.Gap >= BulletinLag/2
+	}
+
+	return (f.Damage[p] == CarriesNothing || silent(p.A) || silent(p.B)) && f.IsDown(p)
+}
 
 // pausesOf returns the figures of the links that have failing paths.
 func (w *haWrites) pausesOf(failing []whatif.Pairs) (pauses []whatif.WritePause) {
