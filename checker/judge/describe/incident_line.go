@@ -63,7 +63,7 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 	switch tuned := i.Verdict.Tuned.After(i.Opened); {
 	case i.Tolerated && tuned:
 		fault.Text = format.Textf("the new setting works, but %s still %s", name, habit)
-	case i.Tolerated:
+	case i.Tolerated && i.Line.Tolerated(): // Near the limit, a line is only not known to be costly.
 		fault.Text = format.Textf("%s %s, which Corosync tolerates", name, habit)
 	case f.Within(i.Helped, helpedFor):
 		fault.Text = format.Textf("the new setting has helped, but %s still %s", name, habit)

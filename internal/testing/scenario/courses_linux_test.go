@@ -164,10 +164,10 @@ func slowCourses() []course {
 			says: `los(es|t) .*packets`, never: `ring had a fault|\[over\]|firewall`, most: 2, lasting: `member of a bond.*Corosync's packets use it`,
 			orLasting: `loses \d\.\d % of its packets`, // While the probes take that member too, it looks like a lossy line (docs/limits.md).
 		},
-		{ // Without a known task, a small buffer counts as loss after 30 s (docs/limits.md).
+		{ // Without a known task, a small buffer counts as loss after 30 s (docs/limits.md). At 0.5 %, chance decides whether it is costly.
 			name: "a backup drops a few packets", sites: []int{2, 1}, lasts: 3 * time.Minute,
 			rules: func(time.Duration) []impair.Rule {
-				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: 25 * time.Millisecond, Loss: 0.006})}
+				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: 25 * time.Millisecond, Loss: 0.009})}
 			},
 			says: `network between .* loses `, never: `cut off|tolerates`, most: 1,
 		},

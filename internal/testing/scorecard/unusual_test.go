@@ -200,3 +200,35 @@ func TestBusyHostIsNoUnusualLine(t *testing.T) {
 		}
 	})
 }
+
+// TestLossNearTheLimit: a line that may well cost a token a week sends no warning yet, but nobody is told that Corosync tolerates it.
+func TestLossNearTheLimit(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+
+	c := Case{Name: "near the limit", Seed: 3, Cluster: threeNodes(1), ScriptEnds: 2 * time.Minute}
+	c.Script = func(l *simnet.Link, from, to uint32, _ int, now time.Duration) {
+		if now > 20*time.Second && (from == 3 || to == 3) {
+			l.Loss, l.Delay = 0.005, l.Delay+25*time.Millisecond
+		}
+	}
+
+	direct(t, c, func(p *recorder, until func(time.Duration)) {
+		near := 0
+		for p.Now() < c.ScriptEnds {
+			until(p.Now() + time.Second)
+
+			for _, i := range p.Node(1).Agent().Report().Noted {
+				if !i.Tolerated || i.Line.Tolerated() {
+					continue
+				}
+				if near++; strings.Contains(i.Title.String(), "tolerates") {
+					p.t.Fatalf("%s, at a token loss %s", i.Title, i.Line.TokenLoss.Text())
+				}
+			}
+		}
+		if near == 0 {
+			p.t.Error("the line never was near the limit")
+		}
+	})
+}
