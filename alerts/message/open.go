@@ -29,7 +29,8 @@ func (d *draft) open() {
 	}
 
 	i := &d.Incident
-	if reminds := d.Reason == alerts.Repeat || d.Reason == alerts.NewCause; reminds && !d.Result && d.Report.Clustered() && incident.CanWait(i) {
+	reminds := (d.Reason == alerts.Repeat || d.Reason == alerts.NewCause) && !d.Result
+	if reminds && d.Report.Clustered() && incident.CanWait(i) {
 		d.run("to stop these reminders, unless the fault gets worse", incident.Command{"quorumwatch", "silence", "--fault", i.Key, "--reason", "known"}.String())
 	}
 	d.since()
@@ -190,8 +191,9 @@ func (d *draft) running() {
 	whole := r.Quorum.Known && r.Quorum.Quorate && r.Outcome == nil && !r.Corosync.Forming
 	missing := slices.ContainsFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.Member != checker.Yes })
 	ofNetwork := len(i.Place.Side) > 0 && !i.Cause.IsLocal() || i.Kind == incident.KindHALink
+	fences := len(d.fenceSummary()) > 0 || view.Resetting(r)
 
-	if whole && !missing && ofNetwork && len(d.fenceSummary()) == 0 && !view.Resetting(r) {
+	if whole && !missing && ofNetwork && !fences {
 		d.say("all nodes still run")
 	}
 }
