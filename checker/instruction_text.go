@@ -192,7 +192,7 @@ func (in InstructionWords) onNodes() Wording {
 	case incident.ActionReduceLoad:
 		return step("reduce the load on %s", nodes).help("`cat /proc/pressure/*` there shows whether CPU, memory or I/O is short")
 	case incident.ActionRaiseAddress:
-		return step("bring the ring address of %s up again", nodes).help("`ip -br addr` there shows its state")
+		return step("repair the ring address or the firewall of %s", nodes).help("`ip -br addr` there shows the address, `nft list ruleset` or `iptables -S` the rules")
 	case incident.ActionReviveCorosync:
 		const log = "`journalctl -u corosync -b` there shows why it "
 		if len(in.Then) > 0 {

@@ -124,7 +124,7 @@ const (
 // The actions on nodes.
 const (
 	ActionReduceLoad     Action = "reduce-load"
-	ActionRaiseAddress   Action = "raise-address" // bring the ring address up
+	ActionRaiseAddress   Action = "raise-address" // repair what keeps it from sending
 	ActionReviveCorosync Action = "revive-corosync"
 	ActionCheckGuests    Action = "check-guests" // after a countdown
 	ActionKeepOff        Action = "keep-off"     // after a forced quorum, keep them off until the network is repaired; if they run, Across instead

@@ -202,8 +202,11 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 func (c *check) measureLonger() NextStep {
 	need := c.Check.Need.Duration()
 	step := NextStep{
-		Text:    "measure for " + format.Whole(need) + ", including a backup or migration",
+		Text:    "measure for " + format.Whole(need),
 		Command: "quorumwatch check --for " + strings.TrimSuffix(need.String(), "0m0s"),
+	}
+	if need >= time.Hour {
+		step.Text += ", including a backup or migration"
 	}
 
 	if c.PeerFlags != "" {

@@ -151,7 +151,7 @@ func usualMonth(t *testing.T) *world {
 	at(tomorrow.Add(6*day), func() {
 		w.setup.Versions = map[string]string{"Corosync": "3.1.9"}
 		i := w.begin("3,4")
-		i.Fault = incident.Fault{Text: format.TextOf("link 1 between sites a and b loses up to 7 % of its packets")}
+		i.Fault = incident.Fault{Text: format.TextOf("link 1 between sites a and b lost 7 % of its packets")}
 		i.Worst = checker.Critical
 		i.TokenLosses = 1
 		w.pass(time.Minute)

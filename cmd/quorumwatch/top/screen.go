@@ -259,7 +259,9 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 	}
 	x.hang(mark, mark.Sign()+" ", title)
 	x.todo("  ", v.Headline.Todo())
-	x.wrap("", "  ", v.Headline.Risk())
+	if risk := v.Headline.Risk(); x.page != overview || len(v.Troubles) == 0 || view.Sentence(v.Troubles[0].Title) != risk {
+		x.wrap("", "  ", risk)
+	}
 	x.emergency(v.Headline.Emergency())
 	for _, line := range v.Headline.Lapses() {
 		x.hang(view.Warning, view.Warning.Sign()+" ", line)
