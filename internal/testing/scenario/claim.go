@@ -25,8 +25,8 @@ const toolsAnswer = "quorum.quorate"
 // phrase matches nodes and what is said about their quorum: "a1 a2 have no quorum", "a1 and b1 will probably keep quorum".
 var phrase = regexp.MustCompile(`((?:\b[a-c]\d+(?:,| and)? )+)(probably |will probably |will |is about to |are about to )?(has|have|keeps?|loses?) (no )?quorum`)
 
-// supposition begins the part of a text that is about a failure that has not happened.
-var supposition = regexp.MustCompile(`if [A-Za-z ]+ fails,`)
+// supposition matches the rest of a line that is about a failure that has not happened.
+var supposition = regexp.MustCompile(`(?i)\bif [a-z\d ]+ fails,.*`)
 
 // claimsOf returns the claims in everything that an agent shows about the present.
 func claimsOf(r *checker.Report, ids map[string]uint32) []claim {
@@ -60,7 +60,7 @@ func claimsOf(r *checker.Report, ids map[string]uint32) []claim {
 // claimsIn returns the claims in a text. Without a present cut, "keeps" and "loses" describe a failure that has not
 // happened, so they claim nothing.
 func claimsIn(text string, ids map[string]uint32, cut bool) []claim {
-	actual := spelledOut(supposition.Split(text, 2)[0], ids)
+	actual := spelledOut(supposition.ReplaceAllString(text, ""), ids)
 
 	var claims []claim
 	for _, m := range phrase.FindAllStringSubmatch(actual, -1) {
