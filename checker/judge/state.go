@@ -27,9 +27,12 @@ type State struct {
 
 // Resume prepares a State that was read from JSON for a Step at now. It converts all times to the clock of now, so that
 // later steps of the wall clock have no effect on them. If the wall clock has been set back since the State was
-// written, the times keep their distance from the last Step. Resume removes invalid entries.
+// written, the times keep their distance from the last Step. Only the ends of countdowns stay in the future.
+// Resume removes invalid entries.
 func (s State) Resume(now time.Time) State {
+	left := s.CountdownsAt(instants.Later(now.Round(0), s.Incidents.At))
 	instants.ChangeAll(&s, s.toClockOf(now))
+	s.Prolong(left)
 	s.State = s.State.Sanitize()
 	s.Conditions = s.Conditions.Sanitize()
 	return s

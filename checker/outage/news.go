@@ -82,8 +82,9 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 		o.Alarm, o.Foreseen, o.toldLastLink, o.toldUnstable = in.Now, false, false, false
 		at = o.timeOfFirst(in)
 	}
-	if o.told.IsZero() {
-		o.told, o.guessed = o.At, o.Phase == PhaseDanger
+	if o.told.IsZero() { // The agent has restarted. News about a node's own countdown was no guess about quorum.
+		ownCountdown := func(t Threat) bool { return t.Kind == Countdown && t.Own && !t.Since.After(o.At) }
+		o.told, o.guessed = o.At, o.Phase == PhaseDanger && !slices.ContainsFunc(d.Threats, ownCountdown)
 	}
 	o.notePhase()
 	if o.decided = cmp.Or(o.decided, in.Now); !d.Decided {

@@ -47,6 +47,27 @@ const (
 	clockSlack = 2 * time.Second
 )
 
+// TimeLeft is how long a countdown has yet to run, probably and at most.
+type TimeLeft struct{ likely, latest time.Duration }
+
+// CountdownsAt returns the time that each countdown has left at an instant.
+func (s *State) CountdownsAt(now time.Time) (all []TimeLeft) {
+	until := func(end time.Time) time.Duration { return min(max(end.Sub(now), 0), maxWithoutQuorum) }
+	for _, r := range s.HA.Resets {
+		all = append(all, TimeLeft{until(r.At), until(r.Latest)})
+	}
+
+	return all
+}
+
+// Prolong moves the end of each countdown by what CountdownsAt has returned for it.
+func (s *State) Prolong(left []TimeLeft) {
+	for k := range s.HA.Resets {
+		r := &s.HA.Resets[k]
+		r.At, r.Latest = r.At.Add(left[k].likely), r.Latest.Add(left[k].latest)
+	}
+}
+
 // readResets advances the known countdowns, and adds new ones.
 func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState {
 	var all []ResetState
@@ -298,7 +319,7 @@ func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
 	due := !r.Latest.IsZero() && f.Now.After(r.Latest)
 	missed := r.Node == f.Local.ID && f.Started.After(r.At.Add(-clockSlack)) && f.Started.After(r.Since)
 
-	// An agent that has just started has heard nobody yet, and Resume has moved the times of the reset to its start.
+	// An agent that has just started has heard nobody yet.
 	silent := f.Ago(f.Started) >= startingUp && (!w.Speaks || (r.Node != f.Local.ID && due && w.Booted.IsZero()))
 
 	switch {
