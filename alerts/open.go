@@ -117,6 +117,8 @@ func (l *ledger) toldUntil(a *checker.Alert, news *checker.News, name string, e 
 		return l.Fences
 	case !e.Over && e.Phase.StandsFor(news.Phase, news.Detail), news.Phase == outage.PhaseRestarted && e.Phase == news.Phase && !own:
 		return news.At
+	case news.Phase == outage.PhaseRecovered && l.clearedSince(e):
+		return news.At
 	case news.Phase == outage.PhaseRecovered && own:
 		return time.Time{}
 	case own:
@@ -153,6 +155,17 @@ func (l *ledger) covered(a *checker.Alert) bool {
 		within := !a.Seen.Before(told.From) && !instants.Earlier(a.Seen, a.Paged).After(until)
 
 		if within || open && k == len(l.Outages)-1 && a.Since.Before(until) && a.Since.After(told.From) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// clearedSince reports whether an all-clear has followed a message under another key. A new fault may have taken that key since.
+func (l *ledger) clearedSince(e Entry) bool {
+	for _, other := range l.Sent {
+		if other.Phase == outage.PhaseRecovered && !other.Over && other.At.After(e.At) {
 			return true
 		}
 	}
