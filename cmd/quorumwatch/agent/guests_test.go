@@ -43,7 +43,7 @@ func (p namedGuests) Latest() proxmox.Snapshot {
 		HA:        proxmox.HA{State: proxmox.HAArmed, Master: "a1", CRMStamp: now},
 		Views:     []proxmox.View{{Source: proxmox.FromFiles, Node: "a1", Quorate: proxmox.Yes}},
 		Watchdog:  proxmox.Watchdog{Active: proxmox.Yes, Mux: proxmox.Yes},
-		Placement: &placement.Cluster{},
+		Placement: &placement.Cluster{}, PlacedAt: now,
 	}
 	for part := range proxmox.PartCount {
 		s.Origins[part] = proxmox.Origin{Source: proxmox.FromFiles, At: now, View: "a1"}

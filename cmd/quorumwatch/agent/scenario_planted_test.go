@@ -96,9 +96,14 @@ func TestDrillsFindPlantedFaults(t *testing.T) {
 			want: map[string]string{scenario.RuleUnwarned: "and then said"},
 		},
 		{
-			name: "another link, and Safe without quorum", conduct: scenario.Obeys,
-			lie:  liar{standing: func(s *checker.ClusterStatus) { s.Instruction.Target.Link, s.State = 1, checker.Safe }},
-			want: map[string]string{scenario.RulePromise: "nothing is broken there", scenario.RuleViews: "has no quorum"},
+			name: "another link", conduct: scenario.Obeys,
+			lie:  liar{standing: func(s *checker.ClusterStatus) { s.Instruction.Target.Link = 1 }},
+			want: map[string]string{scenario.RulePromise: "nothing is broken there"},
+		},
+		{
+			name: "Safe without quorum", conduct: scenario.Obeys,
+			lie:  liar{standing: func(s *checker.ClusterStatus) { s.State = checker.Safe }},
+			want: map[string]string{scenario.RuleViews: "has no quorum"},
 		},
 		{
 			name: "a late deadline", conduct: scenario.Obeys, armed: []uint32{1, 5},

@@ -45,7 +45,7 @@ func TestForgottenNode(t *testing.T) {
 				if tt.want == 0 {
 					return
 				}
-				if m := sent[0]; !m.Critical || !strings.Contains(m.Text, "no spare vote") || !strings.Contains(m.Text, "bring a3 back") {
+				if m := sent[0]; !m.Critical || !strings.Contains(m.Text, "no spare vote") || !strings.Contains(m.Text, "Bring a3 back") {
 					t.Errorf("the message is %+v", m)
 				}
 

@@ -130,7 +130,7 @@ func TestBadSpare(t *testing.T) {
 
 		w.lines(50*time.Second, simnet.Link{}, simnet.Link{Loss: 0.12})
 		w.everyNodeHas(checker.AtRisk, foreseen)
-		if m := w.sent(foreseen); m == nil || m.Critical {
+		if m := w.sent("If link 0 fails, all four nodes may be fenced"); m == nil || m.Critical {
 			t.Errorf("the warning is %+v", m)
 		}
 	})
