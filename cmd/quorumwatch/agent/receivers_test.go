@@ -42,9 +42,9 @@ func TestMetricsOfReceivers(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan struct{})
 		go func() { r.Run(ctx); close(ended) }()
-		rep := &checker.Report{Incidents: []checker.Incident{{Key: "3", Severity: checker.Critical, Worst: checker.Critical}}}
+		rep := listed(&checker.Report{Incidents: []checker.Incident{{Key: "3", Severity: checker.Critical, Worst: checker.Critical}}})
 		for range 5 {
-			r.Update(alerts.Input{Report: listed(rep)})
+			r.Update(alerts.Input{Report: rep})
 			time.Sleep(time.Second)
 		}
 		got := strings.Join(notificationSeries(t, a), "\n")
