@@ -38,7 +38,7 @@ test: deps ## the quick tests (-short), and a real Corosync where root and apt a
 long: deps ## after make test, what that has left out: named cases, stored files, and one cut on real Corosync
 	@$(TEST) long
 gate: lint test long ## what every change has to pass
-nightly: deps ## series, the scorecard, real courses, the race detector and fuzzing: under two hours (PART=agents, packages, pure, scorecard, seeds, race, fuzz, daemons, courses, compatibility or ./probe/...)
+nightly: deps ## series, the scorecard, real courses, the race detector and fuzzing: about two hours (PART=agents, packages, pure, scorecard, seeds, race, fuzz, daemons, courses, compatibility or ./probe/...)
 	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
 full: deps ## before a release or after a change of a model: the night with whole series, the calibrations and a machine in QEMU; many hours (PART= as above, or machine)
 	@$(if $(if $(PART),$(filter %machine %...,$(PART)),all),.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring)
