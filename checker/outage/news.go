@@ -39,7 +39,7 @@ type history struct {
 	// guessed says that Corosync had not decided about this side at the time of the last news.
 	guessed bool
 
-	// lacked says that this node had no quorum at that time.
+	// lacked is true if this node had no quorum at the time of the last news.
 	lacked bool
 
 	// fencing is true while a watchdog is about to run out.
@@ -94,9 +94,9 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	// A ring that forms again and again has a new threat and a new result all the time.
 	badLink, fences := d.FaultyLastLink || d.Has(BadLastLink), o.fencing || d.Rebooting
 	onLastLink := o.toldLastLink && (badLink || fences)
-	returns := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine
-	restless := returns || len(o.recent) >= policy.MaxMessages
-	regained := o.lacked && !d.Loses && !returns
+	recurring := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine
+	restless := recurring || len(o.recent) >= policy.MaxMessages
+	regained := o.lacked && !d.Loses && !recurring
 	corrects := o.guessed || regained || o.Detail.Result && in.Now.Sub(o.At) < policy.CorrectsWithin
 
 	switch forced := d.Find(Forced, 0); {

@@ -201,7 +201,7 @@ func TestBusyHostIsNoUnusualLine(t *testing.T) {
 	})
 }
 
-// TestLossNearTheLimit: a line that may well cost a token a week sends no warning yet, but nobody is told that Corosync tolerates it.
+// TestLossNearTheLimit: the agent does not say "Corosync tolerates" about a line that may cost a token a week.
 func TestLossNearTheLimit(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
