@@ -167,7 +167,7 @@ func (f *Facts) Departed(node uint32) bool {
 	}
 
 	// When a node boots, its agent starts before its Corosync.
-	booting := f.Daemon.RunningAt.IsZero() && f.Daemon.NotRunning()
+	booting := f.Daemon.RunningAt.IsZero() && f.Daemon.NotRunning() || p.awaitsMembership(f)
 	failed := p.LostEarlier || p.seemsLost(f) || p.CutOffNow() && p.State.SeenMember
 	neverJoined := p.State.Left == NotLeft && (p.Member == checker.No || booting) && !failed
 

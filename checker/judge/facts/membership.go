@@ -97,6 +97,14 @@ func (p *Peer) followSilence(f *Facts) {
 	}
 }
 
+// awaitsMembership reports whether the agent has just started, and has only a stored membership of the peer. Corosync is
+// slow to answer while a node boots, and the peer may have been switched off since.
+func (p *Peer) awaitsMembership(f *Facts) bool {
+	stored := p.State.unconfirmed && p.State.Member != checker.Unknown
+
+	return stored && p.Member == checker.Unknown && f.Ago(f.Started) < startingUp
+}
+
 // followDeparture returns how the peer left the membership. Corosync logs that some milliseconds later. Without the
 // log it is inferred when the node disappears.
 func (p *Peer) followDeparture(f *Facts) departure {

@@ -47,7 +47,7 @@ func (p *Peer) judge(f *Facts) reachability {
 	switch {
 	case p.Lost() && !lostBeforeSilence:
 		return p.confirmed(basisMembership)
-	case !p.Lost() && (p.State.OutMember == checker.No || p.State.Left == LeftCleanly):
+	case !p.Lost() && (p.State.OutMember == checker.No || p.State.Left == LeftCleanly || p.awaitsMembership(f)):
 		return Departed
 	case p.State.Agent != Reachable:
 		return p.judgeAgentless(f)

@@ -5,12 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/testing/scenario"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestShutdownIsSilent shuts whole clusters down in any order and at any speed, and starts them again.
+// TestShutdownIsSilent shuts whole clusters down in any order and at any speed, and starts them again. A new agent waits
+// up to 2.7 s for the first answer of Corosync.
 func TestShutdownIsSilent(t *testing.T) {
 	tier.NoRace(t)
 
@@ -29,7 +32,13 @@ func TestShutdownIsSilent(t *testing.T) {
 				pve = nil
 			}
 
-			inProxmoxWorld(t, s.Cluster, pve, func(n *simulation.Node) { n.Config.NoWatchdog = pve == nil }, func(w *world) {
+			firstAnswer := time.Duration(seed%10) * 300 * time.Millisecond
+			setUp := func(n *simulation.Node) {
+				n.Config.NoWatchdog = pve == nil
+				n.Prepare = func(c *agent.Config) { c.Daemon = slowDaemon{c.Daemon, time.Now().Add(firstAnswer)} }
+			}
+
+			inProxmoxWorld(t, s.Cluster, pve, setUp, func(w *world) {
 				t.Logf("Proxmox VE: %v; %v", pve != nil, s)
 				for _, v := range scenario.PlayShutdown(w, w.Proxmox, s, 15*time.Second) {
 					t.Error(v)
@@ -37,4 +46,18 @@ func TestShutdownIsSilent(t *testing.T) {
 			})
 		})
 	}
+}
+
+// slowDaemon is a Corosync whose state is unknown at first, as on a node that is busy with its boot.
+type slowDaemon struct {
+	agent.Daemon
+	answersAt time.Time
+}
+
+func (d slowDaemon) Status() corosync.Status {
+	if time.Now().Before(d.answersAt) {
+		return corosync.Status{}
+	}
+
+	return d.Daemon.Status()
 }
