@@ -59,3 +59,24 @@ func TestEndHasItsOwnFences(t *testing.T) {
 		}
 	}
 }
+
+// TestOneAllClear: an outage was paged under one key. Its all-clear went out under another, which a new fault may have taken since.
+func TestOneAllClear(t *testing.T) {
+	page := Entry{Phase: outage.PhaseSplit, Severity: checker.Critical, By: 1, At: timeOf(20)}
+	recovered := &checker.Alert{Phase: outage.PhaseRecovered, News: []checker.News{{Phase: outage.PhaseRecovered, At: timeOf(89)}}}
+
+	for name, c := range map[string]struct {
+		other Entry
+		due   bool
+	}{
+		"the all-clear follows the page":  {Entry{Phase: outage.PhaseRecovered, At: timeOf(90)}, false},
+		"it is that of an earlier outage": {Entry{Phase: outage.PhaseRecovered, At: timeOf(10)}, true},
+		"the other message is a page":     {Entry{Phase: outage.PhaseSplit, At: timeOf(90)}, true},
+	} {
+		l := ledger{Memory: Memory{Sent: map[string]Entry{"2": page, "3": c.other}}, config: Config{SendResolved: true}, node: 1}
+
+		if due := l.untold(recovered, "2", page) != nil; due != c.due {
+			t.Errorf("%s: an all-clear is due: %v", name, due)
+		}
+	}
+}
