@@ -150,13 +150,15 @@ func someEdits(c *corosync.Config, rng *rand.Rand) []corosync.Edit {
 // kept returns a text without the lines that set one of the edited keys: the part that an edit must not change.
 func kept(text []byte, edits []corosync.Edit) (out []string) {
 	for line := range strings.Lines(string(text)) {
-		key, _, _ := strings.Cut(strings.TrimSpace(line), ":")
+		line = strings.TrimRight(line, "\r\n")
+		plain := strings.ReplaceAll(line, "\xa0", " ") // Corosync skips this byte like a blank.
+		key, _, _ := strings.Cut(plain, ":")
 		mine := strings.TrimSpace(key) == "config_version" || strings.TrimSpace(key) == "linknumber"
 		for _, e := range edits {
 			mine = mine || strings.HasSuffix(e.Key, "."+strings.TrimSpace(key))
 		}
-		if s := strings.TrimRight(line, "\r\n"); !mine && strings.Trim(s, " \t{}") != "interface" && strings.Trim(s, " \t}") != "" {
-			out = append(out, s)
+		if !mine && strings.Trim(plain, " \t{}") != "interface" && strings.Trim(plain, " \t}") != "" {
+			out = append(out, line)
 		}
 	}
 	return out
