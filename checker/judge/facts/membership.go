@@ -97,8 +97,8 @@ func (p *Peer) followSilence(f *Facts) {
 	}
 }
 
-// awaitsMembership reports whether the agent has just started, and has only a stored membership of the peer. Corosync is
-// slow to answer while a node boots, and the peer may have been switched off since.
+// awaitsMembership reports whether the agent has just started, and has only a stored membership of the peer. Corosync may
+// be slow to answer while a node boots, and the peer may have been switched off since.
 func (p *Peer) awaitsMembership(f *Facts) bool {
 	stored := p.State.unconfirmed && p.State.Member != checker.Unknown
 

@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestShutdownIsSilent shuts whole clusters down in any order and at any speed, and starts them again. A new agent waits
-// up to 2.7 s for the first answer of Corosync.
+// TestShutdownIsSilent shuts whole clusters down in any order and at any speed, and starts them again. Corosync takes
+// up to 2.7 s to answer a new agent.
 func TestShutdownIsSilent(t *testing.T) {
 	tier.NoRace(t)
 
