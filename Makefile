@@ -1,7 +1,7 @@
 # make run: a stretched cluster in one process. make test: the tests, in minutes. make help: the rest.
 GO       ?= go
 # Releases are tagged v1.2.3. Other builds sort after the last release and before the next, by the time of their commit.
-VERSION  ?= $(shell git log -1 --format=v0.7.0+%ct.%h --abbrev=12)
+VERSION  ?= $(shell git log -1 --format=v0.8.0+%ct.%h --abbrev=12)
 FUZZTIME ?= 10s
 SPEC     ?= examples/lab/stretched.yaml
 MODULE    = github.com/quorumwatch/quorumwatch
