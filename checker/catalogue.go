@@ -102,7 +102,7 @@ var catalogue = append([]Entry{
 	{Code: CodeFirewall, Severity: Warning, Delay: 2 * time.Second, Advice: "let UDP pass from all source ports of the other hosts to the probe port"},
 	{Code: CodePathDelay, Severity: Warning, Delay: 2 * time.Second, Advice: "check what else uses the line (backup, replication, migration), and give Corosync a link of its own"},
 	{Code: CodePathUnusual, Severity: Warning, Advice: "look for a load on the line (backup, replication, migration); if there is none, ask whoever runs it"},
-	{Code: CodeMTU, Severity: Warning, Advice: "some hop has a smaller MTU and does not report it: correct that, or, while every node is a member, set knet_mtu (Corosync 3.1.7 and later) or netmtu"},
+	{Code: CodeMTU, Severity: Warning, Advice: "some hop has a smaller MTU and does not report it: correct that, or, while every node is a member, set knet_mtu (Corosync 3.1.7 and later)"},
 	{Code: CodeLowMargin, Severity: Warning, Ring: true, Advice: "repair the named path before the gaps get longer: check errors and drops with `ip -s link`, and what else uses the line; `quorumwatch advise` shows whether other settings help; another, independent link helps most"},
 	{Code: CodeMarginFalling, Severity: Info, Ring: true, Advice: "check what has changed on the named path: load, route, equipment"},
 	{Code: CodeLossForecast, Severity: Warning, Delay: 3 * time.Minute, Advice: "repair the named part of the network; another, independent link helps most; `quorumwatch advise` tries other settings in the model"},

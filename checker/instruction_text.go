@@ -47,12 +47,7 @@ func (in InstructionWords) withMitigation(w Wording) Wording {
 		return w
 	}
 
-	text := "if you cannot repair it today, let Corosync tolerate it"
-	if in.Cure.ForHA {
-		text = "while the other link works, let HA tolerate it"
-	}
-
-	return w.then("%s. This prints the commands", text).run("quorumwatch advise").
+	return w.then("if you cannot repair it today, let Corosync tolerate it. This prints the commands").run("quorumwatch advise").
 		help("They %s", format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore))
 }
 

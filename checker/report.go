@@ -61,13 +61,8 @@ type Report struct {
 	Severity  Severity        `json:"severity"` // of the worst incident, or finding that belongs to none
 }
 
-// Tolerance is what the cluster stands on its last link.
-type Tolerance struct {
-	whatif.Tolerance
-
-	// Recommended is what it would stand after the next recommended change. It is nil if there is none.
-	Recommended *whatif.Tolerance `json:"recommended,omitempty"`
-}
+// Tolerance is what the cluster tolerates on its only working link.
+type Tolerance = whatif.Tolerance
 
 // SchemaVersion is the version of the JSON form of a Report. It increases when a field is removed or changes its meaning, not for new
 // fields.

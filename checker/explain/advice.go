@@ -60,7 +60,7 @@ const (
 	changeMark = "{change}" // begins such a step in the tables
 	onceOnline = "once all nodes are online, "
 
-	askAdvise  = changeMark + "run 'quorumwatch advise' on a node: it tests which settings of Corosync tolerate these losses, and has the steps"
+	askAdvise  = changeMark + "run 'quorumwatch advise' on a node: it tests whether another setting of Corosync helps, and prints the steps"
 	thirdVote  = changeMark + "give the cluster a third vote, so that one of the two nodes may fail: a QDevice ({setUpDevice})"
 	secondLink = "{secondLink}"
 	switchLog  = "look at the log of the switch for {at}"

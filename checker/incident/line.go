@@ -71,7 +71,7 @@ type Mitigation struct {
 	Failover       format.Seconds `json:"failover,omitempty"`
 	FailoverBefore format.Seconds `json:"failover_before,omitempty"`
 
-	// ForHA is true if the setting also keeps a bad link from fencing nodes.
+	// ForHA is true only in incidents that release 0.8 has stored: the setting was meant to keep a bad link from fencing nodes.
 	ForHA bool `json:"for_ha,omitempty"`
 
 	// Step numbers the settings for one corosync.conf from 1, the cheapest first. Agents agree on a mitigation by it.

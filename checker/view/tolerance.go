@@ -4,17 +4,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Tolerance says in a clause how bad a line the cluster stands, or returns "" if that is unknown.
+// Tolerance says in a clause how much packet loss the cluster tolerates, or returns "" if that is unknown.
 func Tolerance(r *checker.Report) string {
-	t := r.Tolerance
-	if t == nil {
+	if r.Tolerance == nil {
 		return ""
 	}
 
-	text := t.LossText() + " loss on the last link, with the settings that all members run"
-	if t.Recommended != nil {
-		text += ". Others stand " + t.Recommended.LossText() + ": `quorumwatch check`"
-	}
-
-	return text
+	return r.Tolerance.LossText() + " packet loss on the only working link, with the settings that all members run"
 }

@@ -22,9 +22,8 @@ type Todo struct {
 
 // The other names of a Todo.
 const (
-	TodoFault  = "fault"
-	TodoTimers = "timers"
-	TodoSites  = "sites"
+	TodoFault = "fault"
+	TodoSites = "sites"
 )
 
 // limitLeads has an introduction for each limit whose text has only figures or names.
@@ -41,7 +40,7 @@ func (c *check) todo(v checkVerdict) []Todo {
 
 	return slices.Concat([]Todo{},
 		c.faultTodo(v), c.jobTodo(true), c.limitTodo(measured, Fail),
-		c.limitTodo(layout, Fail), c.limitTodo(layout, Warn), c.timersTodo(), c.jobTodo(false), c.findingTodo(),
+		c.limitTodo(layout, Fail), c.limitTodo(layout, Warn), c.jobTodo(false), c.findingTodo(),
 		c.limitTodo(measured, Warn), c.sitesTodo(),
 	)
 }
@@ -85,24 +84,6 @@ func (c *check) commandFor(change string, timers bool) string {
 	}
 
 	return "quorumwatch plan " + change
-}
-
-func (c *check) timersTodo() []Todo {
-	if c.Recommendation == nil || c.Recommendation.Tolerance == nil {
-		return nil
-	}
-
-	harm := "nodes may be fenced"
-	if !c.resets() {
-		harm = "the cluster may stall for a minute"
-	}
-
-	return []Todo{{
-		Name:    TodoTimers,
-		Text:    fmt.Sprintf("the last link may lose only %s: with more, %s", c.Last().Tolerance.LossText(), harm),
-		Step:    fmt.Sprintf("%s, so that it may lose %s:", c.Recommendation.step, c.Recommendation.Tolerance.LossText()),
-		Command: c.commandFor(c.Recommendation.Change, true),
-	}}
 }
 
 // jobTodo returns the missing limits of the jobs that have filled a line, or of those that have not.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
@@ -13,9 +12,9 @@ import (
 )
 
 // Cure returns the edits of the first timers that `advise` would try and accept, and for which helps is true. It
-// returns nil if there are none. losses has the loss of each link, by its number, and round is the HealthyRound.
+// returns nil if there are none. losses has the loss of each link, by its number.
 // It asks helps about the cheapest timers first, and leaves out the edits that the file has already.
-func (c Cluster) Cure(losses map[int]float64, round time.Duration, helps func(model.Cluster) bool) []string {
+func (c Cluster) Cure(losses map[int]float64, helps func(model.Cluster) bool) []string {
 	measured := &record{}
 	for _, l := range c.Links {
 		measured.Links = append(measured.Links, Loss{Link: l.Number, Loss: losses[l.Number]})
@@ -24,7 +23,7 @@ func (c Cluster) Cure(losses map[int]float64, round time.Duration, helps func(mo
 	j := &judge{Input: Input{Cluster: c, Runs: DefaultRuns, Propose: true}}
 	var now *Setting
 
-	for _, x := range c.timers(measured, round) {
+	for _, x := range c.timers(measured) {
 		changed, err := c.With(x.Changes)
 		if err != nil || bytes.Equal(changed.Text, c.Text) || !helps(changed.Cluster) {
 			continue
@@ -66,21 +65,19 @@ func (j *judge) proposeCure(r *Report) error {
 	if err != nil {
 		return err
 	}
-	p.Effect = Effect{Cures: []string{}, Leaves: []string{}}
+	p.Effect = Effect{Cures: []string{tokenLoss}, Leaves: []string{}}
 
-	r.Answer, r.Text, r.Reasons = Change, p.Text, []string{faultWithOutlook(j.Fault)}
-	if cure := j.Fault.Instruction.Cure; !cure.ForHA {
-		p.Cures = []string{tokenLoss}
-		r.Reasons = append(r.Reasons, "if you can repair that today, do so instead: 'quorumwatch status' says where to look")
-	}
+	r.Answer, r.Text = Change, p.Text
+	r.Reasons = []string{faultWithOutlook(j.Fault), "if you can repair that today, do so instead: 'quorumwatch status' says where to look"}
 	r.Proposals = []Proposal{p}
 	r.Next = []string{"the setting does not end the fault: 'quorumwatch status' shows it until it is repaired"}
 	if ring := r.Last().Ring; ring != nil && ring.Lost == 0 {
 		r.Notes = append(r.Notes, "the table replays only this record, in which the token is not lost; the agents have run the fault for longer")
 	}
 	r.awaitAbsent(&j.Input)
+	j.addFences(r)
 
-	return j.addFences(r)
+	return nil
 }
 
 // awaitMeasurement answers that it is too early for another change.

@@ -51,7 +51,7 @@ type Input struct {
 	// Measuring is true while an agent measures a new setting in corosync.conf. Propose then tries no other timers.
 	Measuring bool
 
-	// Recommend asks for the Tolerance of each setting, and for timers that raise it.
+	// Recommend asks for the Tolerance of each setting.
 	Recommend bool
 
 	// WithoutDowntimes leaves out the stalls that last longer than the token, as Propose always does.
@@ -189,9 +189,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 		}
 	}
 
-	if err := j.addFences(r); err != nil {
-		return nil, err
-	}
+	j.addFences(r)
 
 	why := r.decide(&in)
 	r.Answer = why.answer()

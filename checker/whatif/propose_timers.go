@@ -12,7 +12,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/corosync/totem"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -35,14 +34,10 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 			}
 		}
 	}
-	round, err := j.healthyRound(c)
-	if err != nil {
-		return err
-	}
 
 	var best *Proposal
 	losses := now.losses()
-	for _, x := range c.timers(j.record, round) {
+	for _, x := range c.timers(j.record) {
 		s := Setting{Name: x.String(), Weak: []WeakPoint{}}
 		changed, err := c.With(x.Changes)
 		if err != nil {
@@ -54,7 +49,8 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		}
 		effect := compare(before, s.Weak)
 		cured := len(effect.Cures) > 0 && len(effect.Leaves) == 0
-		better := cured || s.losses()*2 < losses
+		// A longer token that only makes the losses rarer also makes each of them longer.
+		better := cured || s.losses()*2 < losses && changed.Timeouts.Token <= c.Timeouts.Token
 		if s.Refused == "" && better {
 			s.Refused = s.worseThan(now)
 		}
@@ -133,9 +129,14 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	return err
 }
 
-// timers returns other settings of Corosync's timers, the cheapest first. The recommended ones cost a few small packets,
-// and a longer token delays every new membership. round is the time of the token around the healthy ring.
-func (c *Cluster) timers(r *record, round time.Duration) (out []candidate) {
+// lossyLink is the packet loss of a link from which no longer token is tried.
+const lossyLink = 0.005
+
+// timers returns other settings of Corosync's timers, the cheapest first. A longer token delays every new membership.
+//
+// None of them makes knet keep a lossy link up. Such timers help at moderate packet loss, but at higher loss they let one
+// bad link stall all nodes, where the defaults would have dropped that link (docs/figures.md).
+func (c *Cluster) timers(r *record) (out []candidate) {
 	written, token, defaultToken := c.Conf.Totem, c.Timeouts.Token, totem.Params{}.Timeouts().Token
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	tokenOf := func(base time.Duration) candidate { // configured timers that would contradict it are reset to their defaults
@@ -146,7 +147,7 @@ func (c *Cluster) timers(r *record, round time.Duration) (out []candidate) {
 		if written.Consensus != 0 {
 			x.Set = append(x.Set, "totem.consensus=")
 		}
-		// Timers that are faster than the default ones fit the new token, and are recommended.
+		// Timers that are faster than the default ones fit the new token.
 		derived := totem.Params{Token: base}.Timeouts()
 		if written.Hold > derived.Hold {
 			x.Set = append(x.Set, "totem.hold=")
@@ -154,21 +155,11 @@ func (c *Cluster) timers(r *record, round time.Duration) (out []candidate) {
 		if written.TokenRetransmit > derived.TokenRetransmit {
 			x.Set = append(x.Set, "totem.token_retransmit=")
 		}
-		if c.pingsFast() {
-			return x
-		}
 		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingInterval > 0 }) {
 			x.Set = append(x.Set, "totem.interface.*.knet_ping_interval=")
 		}
 		if slices.ContainsFunc(c.Links, func(l model.Link) bool { return l.Params.PingTimeout > 0 }) {
 			x.Set = append(x.Set, "totem.interface.*.knet_ping_timeout=")
-		}
-		return x
-	}
-	tolerant := func(x candidate) candidate { // These timers follow the token.
-		changed, err := c.With(x.Changes)
-		if edits := changed.tolerantTimers(round); err == nil && len(edits) > 0 {
-			return x.and(set("set "+format.TolerantTimers, edits...))
 		}
 		return x
 	}
@@ -190,9 +181,6 @@ func (c *Cluster) timers(r *record, round time.Duration) (out []candidate) {
 		if base > defaultToken {
 			out = append(out, tokenOf(defaultToken).and(coefficient))
 		}
-		for _, x := range out { // for a network that also loses packets
-			out = append(out, tolerant(x))
-		}
 		return out
 	}
 	if r != nil && len(c.Links) > 1 {
@@ -203,27 +191,21 @@ func (c *Cluster) timers(r *record, round time.Duration) (out []candidate) {
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}
-	recommended := tolerant(candidate{})
-	out = append(out, recommended)
-	recommended.Set = withoutPingTimeout(recommended.Set)
-	last := time.Duration(0)
-	for _, want := range []time.Duration{token / 3, token, 2 * token} {
-		if timeout := max(want.Round(totem.HeartbeatTick), 3*totem.HeartbeatTick); timeout > last {
-			other := set("knet_ping_timeout "+ms(timeout)+" ms", "totem.interface.*.knet_ping_timeout="+ms(timeout))
-			out, last = append(out, recommended.and(other)), timeout
-		}
+	// A longer token helps against late packets. On a lossy link it makes each stall longer, and so brings a fence closer.
+	if r != nil && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= lossyLink }) {
+		return out
 	}
 	longer := []time.Duration{token * 3 / 2, token * 2, token * 3}
 	if r != nil {
 		longer = append(longer, safety*r.Stall.Length.Duration()+1)
 	}
 	slices.Sort(longer)
-	last = base
+	last := base
 	for _, want := range longer {
 		const step = 500 * time.Millisecond
 		b := max((want-(token-base)+step-1)/step*step, defaultToken) // a shorter one may be a weak point for lint
 		if b > last {
-			out, last = append(out, tokenOf(b), tolerant(tokenOf(b))), b
+			out, last = append(out, tokenOf(b)), b
 		}
 	}
 	return out

@@ -93,13 +93,13 @@ func TestTimersAgree(t *testing.T) {
 		case "none":
 			// A node whose token is sent again receives more than the others.
 			again := run.number("most_tokens_per_s") > 1.2*run.number("least_tokens_per_s")
-			agrees = run.number("retransmit_lines") == 0 && (!again || round > longestRound(c.Timeouts))
+			agrees = run.number("retransmit_lines") == 0 && (!again || round > (c.Timeouts.TokenRetransmit-c.Timeouts.Hold)*2/3)
 
 			if ratio := tokensPerSecond(t, &c, network, int(run.number("guests"))) / run.number("least_tokens_per_s"); ratio < 0.5 || ratio > 2 {
 				t.Errorf("the model has %.1f times the tokens of %v", ratio, run)
 			}
 		case "reorder":
-			agrees = (run.number("retransmit_lines") > 0) == (c.Timeouts.MissCountConst < tolerantMissCount)
+			agrees = (run.number("retransmit_lines") > 0) == (c.Timeouts.MissCountConst < 2)
 		case "cut":
 			agrees = run.number("new_ring_s") > 0 && run.number("new_ring_s") <= 1.1*c.Timeouts.Membership().Seconds()
 		case "failover":
@@ -111,7 +111,7 @@ func TestTimersAgree(t *testing.T) {
 		case "stalls":
 			agrees = run.number("tokens_lost") == 0 // They are shorter than the token timeout.
 		case "bursts":
-			agrees = (run.number("tokens_lost") > 0) != c.pingsFast()
+			agrees = (run.number("tokens_lost") > 0) == (c.Links[0].Params.PingInterval == 0)
 		case "loss":
 			agrees = run.number("max_stop_s") < writes.Cleared.Seconds() || 100*recommended(t, c, rtt).Last().Tolerance.Loss < run.number("percent")
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -68,15 +67,15 @@ func MayBeFenced(names []string, size int) string {
 const tooBadForHA = "too bad for HA"
 
 // addFences adds the weak point of the links that are too bad for HA, and says whether each proposal removes it.
-func (j *judge) addFences(r *Report) error {
+func (j *judge) addFences(r *Report) {
 	last := r.Last()
 	if !j.fenced() || len(last.cluster.Nodes) < 2 || last.cluster.Conf.Transport != "knet" {
-		return nil
+		return
 	}
 
 	links := j.tooBad(last.cluster)
 	if len(links) == 0 {
-		return nil
+		return
 	}
 
 	text := fmt.Sprintf("while link %d carries the ring alone, HA may not renew its watchdogs, and nodes may be fenced although they have quorum", links[0])
@@ -85,11 +84,9 @@ func (j *judge) addFences(r *Report) error {
 		r.Reasons = slices.Insert(r.Reasons, 1, text)
 	}
 
-	if !j.Propose || j.filler() != nil || j.Trace == nil && !j.Network.impaired() {
-		return nil
+	if j.Propose && j.filler() == nil && (j.Trace != nil || j.Network.impaired()) {
+		j.tryForHA(r, links)
 	}
-
-	return j.proposeForHA(r, links)
 }
 
 // tooBad returns the links that are too bad for HA. What an agent says counts, unless the question changes the timers.
@@ -119,8 +116,8 @@ func (j *judge) writesOn(c *Cluster, ring model.Cluster, link int) writes.Link {
 	return writes.Link{Number: link}
 }
 
-// proposeForHA tries the proposals on some links. If none helps, it adds the first timers that do, unless they are worse for the token.
-func (j *judge) proposeForHA(r *Report, links []int) error {
+// tryForHA says of each proposal whether some links are still too bad for HA with it.
+func (j *judge) tryForHA(r *Report, links []int) {
 	c := r.Last().cluster
 	helps := func(ring model.Cluster) bool {
 		newTimers := func(link int) bool {
@@ -132,47 +129,12 @@ func (j *judge) proposeForHA(r *Report, links []int) error {
 		})
 	}
 
-	found := false
 	for k := range r.Proposals {
 		p := &r.Proposals[k]
 		if changed, err := j.with(p.changes); err == nil && helps(changed.Cluster) {
-			p.Cures, found = append(p.Cures, tooBadForHA), true
+			p.Cures = append(p.Cures, tooBadForHA)
 		} else {
 			p.Leaves = append(p.Leaves, tooBadForHA)
 		}
 	}
-	if found || len(j.Changes) > 0 {
-		return nil
-	}
-
-	round, err := j.healthyRound(c)
-	if err != nil {
-		return err
-	}
-
-	set := c.Cure(nil, round, helps)
-	if set == nil {
-		return nil
-	}
-
-	p, changed, err := j.proposalOf(&incident.Mitigation{Set: set})
-	if err != nil {
-		return err
-	}
-
-	s := Setting{Name: p.Text, cluster: &changed}
-	if err := j.runRing(&s); err != nil {
-		return err
-	}
-	s.Weak, s.Refused = j.weakPoints(&s), s.worseThan(r.Last())
-	p.add(weakOf(r.Last().Weak, false), weakOf(s.Weak, false))
-
-	if j.record != nil && !slices.ContainsFunc(r.Tried, func(t Setting) bool { return t.Name == s.Name }) {
-		r.Tried = append(r.Tried, s)
-	}
-	if s.Refused == "" {
-		r.Proposals = append(r.Proposals, p)
-	}
-
-	return nil
 }

@@ -26,12 +26,11 @@ func newAdviseCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "advise [trace]",
 		Short: "Find the smallest change to corosync.conf that helps on the measured network",
-		Long: `advise tests settings of corosync.conf (knet's ping timers, token retransmits, token,
-token_coefficient, link priorities) in a model of Corosync, on a record of the network. It proposes
-the smallest change that helps: as a diff, with the figures before and after, and the steps to apply
-it. It changes nothing itself. While a node is not a member, that node comes first: it could not
-join again after the change. If no fault needs a change, it says how much loss the cluster stands,
-and recommends the timers that raise that. A job that has filled a line gets its bandwidth limit.
+		Long: `advise tests settings of corosync.conf (token, token_coefficient, link priorities) in a model
+of Corosync, on a record of the network. It proposes the smallest change that helps: as a diff,
+with the figures before and after, and the steps to apply it. It changes nothing itself. While a
+node is not a member, that node comes first: it could not join again after the change. It also says
+how much packet loss the cluster tolerates. A job that has filled a link gets its bandwidth limit.
 
 The record is a trace file, or comes from this node's agent. For a fault that costs the token,
 advise makes the same search as the agents. If they propose a setting now, it shows that one. If

@@ -148,13 +148,10 @@ func diffOf(before, after []byte) string {
 	return string(diff.Diff("a/corosync.conf", before, "b/corosync.conf", after))
 }
 
-// addDiffs adds its diff to each proposal, and to the recommendation.
+// addDiffs adds its diff to each proposal.
 func addDiffs(r *whatif.Report) {
 	for i, p := range r.Proposals {
 		r.Proposals[i].Diff = diffOf(p.Before, p.After)
-	}
-	if x := r.Recommendation; x != nil {
-		x.Diff = diffOf(x.Before, x.After)
 	}
 }
 

@@ -34,20 +34,20 @@ the same as in 'quorumwatch top'. The web page is at http://127.0.0.1:8412, and 
 at /nodes/b1/.
 
 --tour and --room show more of the product, once, in about five minutes: a filled month, a cut,
-a slow fault with its cure, the return to Safe, and each message as it is sent.
+the return to Safe, a link that loses packets, and each message as it is sent.
 
 --worsening shows in six minutes a line that gets worse: it jitters, loses packets, and becomes the
 last link. The agents warn, and say that nodes may be fenced.
 
---night plays one bad night twice, in about nine minutes. With the default timers nodes are fenced,
-and with the recommended ones they are not.
+--night plays one bad night twice, in about nine minutes. In the first, nobody acts on the alert,
+and nodes are fenced. In the second, the administrator disarms HA in time, and they are not.
 
 --send sends the messages to a receiver of your configuration, so that you see them on your phone.
 They are about the cluster "demo". An alert that is open when you stop the demo stays open there.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
   quorumwatch demo --worsening                  # a line that gets worse
-  quorumwatch demo --night                      # what the recommended timers prevent
+  quorumwatch demo --night                      # what acting on an alert prevents
   quorumwatch demo --send ntfy --config my.yaml # the messages go to your phone
   quorumwatch demo --node b1                    # the view of the site that is cut off
   quorumwatch demo --device                     # two sites and a QDevice
@@ -62,7 +62,7 @@ They are about the cluster "demo". An alert that is open when you stop the demo 
 	flags.BoolVar(&c.Tour, "tour", false, "show a tour with three sites: a month, messages, a cut, and a slow fault with its cure")
 	flags.BoolVar(&c.Room, "room", false, "show that tour with three nodes in one room")
 	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a line gets worse, until nodes may be fenced")
-	flags.BoolVar(&c.Night, "night", false, "show one bad night twice: without the recommended timers, and with them")
+	flags.BoolVar(&c.Night, "night", false, "show one bad night twice: nobody acts on the alert, and then somebody does")
 	flags.StringVar(&send, "send", "", "send the messages to the receiver of the configuration with this `name`")
 	flags.StringVar(&p.configFile, "config", "", configUsage)
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")

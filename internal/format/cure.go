@@ -2,30 +2,13 @@ package format
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
 
-// TolerantTimers is the name of the timers with which Corosync stands more loss.
-const TolerantTimers = "the timers for a bad line"
-
-// isTolerantTimer reports whether an edit sets one of those.
-func isTolerantTimer(edit string) bool {
-	key, value, _ := strings.Cut(edit, "=")
-	names := []string{"knet_ping_interval", "knet_ping_timeout", "token_retransmit", "token_retransmits_before_loss_const", "hold", "miss_count_const"}
-
-	return value != "" && slices.Contains(names, key[strings.LastIndex(key, ".")+1:])
-}
-
 // Setting words edits of corosync.conf. If they delay a failover, it adds that price.
 func Setting(set []string, failover, before Seconds) string {
-	others := slices.DeleteFunc(slices.Clone(set), isTolerantTimer)
-
 	var edits []string
-	if len(set)-len(others) > 1 {
-		edits, set = []string{"set " + TolerantTimers}, others
-	}
 	for _, edit := range set {
 		edits = append(edits, editText(edit))
 	}

@@ -1,9 +1,7 @@
 package describe
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -31,26 +29,6 @@ func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 	}
 
 	return format.Textf("if %s, %s", linksWithVerb(spares, "fails", "fail"), fenced)
-}
-
-// mayChangeTimers reports whether corosync.conf may be changed now.
-func mayChangeTimers(f *facts.Facts) bool {
-	return !facts.ReloadHarms(f) && len(facts.NonMembers(f)) == 0
-}
-
-// withHACure returns a cure, which may be nil, with the edits of the other keys that HA needs.
-func withHACure(cure *incident.Mitigation, edits []string) *incident.Mitigation {
-	both := *cmp.Or(cure, &incident.Mitigation{})
-	both.ForHA, both.Set = true, slices.Clone(both.Set)
-
-	for _, edit := range edits {
-		key, _, _ := strings.Cut(edit, "=")
-		if !slices.ContainsFunc(both.Set, func(has string) bool { return strings.HasPrefix(has, key+"=") }) {
-			both.Set = append(both.Set, edit)
-		}
-	}
-
-	return &both
 }
 
 // relieve returns the step for a last link that is too bad, beside some that are down. What fills a queue there must stop first.

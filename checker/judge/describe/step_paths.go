@@ -44,11 +44,7 @@ func (tell Describer) pathStep(i *checker.Incident, paths incident.Target, cause
 	}
 	in.Measuring = awaitsMeasurement(f, i)
 
-	switch {
-	case !tooBad:
-	case f.Writes.Cure != nil && mayChangeTimers(f) && !in.Measuring:
-		in.Cure = withHACure(in.Cure, f.Writes.Cure)
-	default:
+	if tooBad {
 		in.Disarm, in.HAVersion = true, f.In.Proxmox.HAVersion
 	}
 

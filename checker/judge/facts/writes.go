@@ -19,9 +19,6 @@ type haWrites struct {
 
 	// TooBad are the paths that HA would not bear alone. Last are those of them whose nodes have no better one.
 	TooBad, Last []incident.Path
-
-	// Cure has the edits of corosync.conf with which HA would bear them. It may be nil.
-	Cure []string
 }
 
 // readWrites needs no settled ring: on a link that is too bad there is none.
@@ -31,7 +28,7 @@ func readWrites(f *Facts) haWrites {
 		return haWrites{}
 	}
 
-	w := haWrites{links: answer.Links, Armed: armedNodes(f), Cure: answer.Cure}
+	w := haWrites{links: answer.Links, Armed: armedNodes(f)}
 	if len(w.Armed) == 0 {
 		return haWrites{}
 	}

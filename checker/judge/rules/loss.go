@@ -127,8 +127,7 @@ func addOnlyLink(found *checker.Finding, peer *facts.Peer) {
 	}
 
 	addDetail(found, "it is the only %s, and one lost heartbeat takes it down", link)
-	found.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; " +
-		"`quorumwatch advise` shows settings that tolerate some loss; " + remedy
+	found.Advice = "look for errors and drops at both ends with `ip -s link` and `ethtool -S`; " + remedy
 }
 
 // lossFlaps reports whether this loss is likely to make knet take the link down: the model of knet that runs on the probes

@@ -1,7 +1,6 @@
 package lines_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -44,7 +43,7 @@ func TestDropouts(t *testing.T) {
 		}
 
 		switch s := analysisAt(l.Lasts); {
-		case (s.Line != nil) != x.belong, (s.Mitigation != nil) != x.belong:
+		case (s.Line != nil) != x.belong, s.Mitigation != nil: // knet takes the link down, so a longer token does not help.
 			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Mitigation)
 		case x.belong && (s.Line.Interruptions.Count != x.count || s.Line.Interruptions.LongestGap.Duration() != x.length):
 			t.Errorf("%s: %+v", name, s.Line.Interruptions)
@@ -52,7 +51,7 @@ func TestDropouts(t *testing.T) {
 	}
 }
 
-// TestLongStalls: a line that holds its packets for some seconds has their true delay, and a mitigation with a longer token timeout.
+// TestLongStalls: a line that holds its packets for some seconds has their true delay. No token timeout that HA allows outlasts them.
 // The late packets at the end of a still longer stall give no figure.
 func TestLongStalls(t *testing.T) {
 	tier.Long(t)
@@ -68,10 +67,10 @@ func TestLongStalls(t *testing.T) {
 		})(l.Lasts)
 
 		switch {
-		case (s.Line != nil) != belongs, (s.Mitigation != nil) != belongs:
+		case (s.Line != nil) != belongs, s.Mitigation != nil:
 			t.Errorf("%v: %+v, cure %+v", length, s.Line, s.Mitigation)
 		case !belongs:
-		case (s.Line.Interruptions.LongestDelay.Duration() - length).Abs() > slot, !strings.HasPrefix(s.Mitigation.Set[0], "totem.token="):
+		case (s.Line.Interruptions.LongestDelay.Duration() - length).Abs() > slot:
 			t.Errorf("%v: %+v, cure %+v", length, s.Line.Interruptions, s.Mitigation)
 		}
 	}

@@ -3,7 +3,6 @@ package lines_test
 import (
 	"math/rand/v2"
 	"os"
-	"slices"
 	"testing"
 	"time"
 
@@ -129,11 +128,8 @@ func TestRareTokenLosses(t *testing.T) {
 	if rate := lossy.Line.TokenLoss; !lossy.Line.Hurts() || !rate.Telling() || rate.Low > 0.1 || rate.High < 0.1 {
 		t.Errorf("0.2 %%: %+v", rate)
 	}
-	want := []string{
-		"totem.interface.*.knet_ping_interval=200", "totem.interface.*.knet_ping_timeout=2150", "totem.token_retransmit=100", "totem.miss_count_const=2",
-	}
-	if lossy.Mitigation == nil || !slices.Equal(lossy.Mitigation.Set, want) {
-		t.Errorf("0.2 %%: the cure is %+v, want %q", lossy.Mitigation, want)
+	if lossy.Mitigation != nil {
+		t.Errorf("0.2 %%: no setting is a safe cure for packet loss, but the analysis has %+v", lossy.Mitigation)
 	}
 
 	if faint := analyze(t, 1, time.Hour, func(time.Duration) float64 { return 0.00015 }); !faint.Line.Tolerated() || faint.Mitigation != nil {
@@ -142,7 +138,7 @@ func TestRareTokenLosses(t *testing.T) {
 }
 
 // TestRecordedLine has 40 minutes beside real Corosync on a busy host. Its lines lost 0.05 and 0.1 %, and had a gap of
-// 120 ms every 5 minutes. That cost two tokens, and none with the mitigation.
+// 120 ms every 5 minutes. That cost two tokens.
 func TestRecordedLine(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -158,9 +154,6 @@ func TestRecordedLine(t *testing.T) {
 	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Mitigation)
 	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
 		t.Errorf("%+v", s.Line)
-	}
-	if _, want := c.WithRecommended(c.HealthyRound(record)); s.Mitigation == nil || !slices.Equal(s.Mitigation.Set, want) {
-		t.Errorf("the cure is %+v, want %q", s.Mitigation, want)
 	}
 }
 
@@ -231,7 +224,7 @@ func TestShortBursts(t *testing.T) {
 	}
 }
 
-// TestRecurringGaps: gaps that recur are counted, cost the token, and have a mitigation.
+// TestRecurringGaps: gaps that recur are counted and cost the token. No setting is a safe cure for them.
 func TestRecurringGaps(t *testing.T) {
 	tier.NoRace(t)
 
@@ -243,7 +236,7 @@ func TestRecurringGaps(t *testing.T) {
 		return 0
 	})
 
-	if l := s.Line; !l.Hurts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Mitigation == nil {
+	if l := s.Line; !l.Hurts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Mitigation != nil {
 		t.Errorf("%+v, %+v", l, s.Mitigation)
 	}
 }

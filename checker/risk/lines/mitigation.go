@@ -128,9 +128,8 @@ func (a faultProfile) search(in Input, sim simulator) remedy {
 	}
 	tests = append(tests, func(step int, changed simulator) bool { return step > in.Agreed && ends(changed) })
 
-	round := written.HealthyRound(in.Record)
 	for _, passes := range tests {
-		if r.mitigation = a.firstSetting(written, round, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.mitigation != nil {
+		if r.mitigation = a.firstSetting(written, func(step int, c model.Cluster) bool { return passes(step, withTimers(c)) }); r.mitigation != nil {
 			r.ends = ends
 			break
 		}
@@ -140,7 +139,7 @@ func (a faultProfile) search(in Input, sim simulator) remedy {
 
 // firstSetting returns the first of the settings of advise that helps, or nil. Step 1 is kept for preferring another link,
 // which is tried only if the loss suggests it. The other steps follow from the file alone.
-func (a faultProfile) firstSetting(written whatif.Cluster, round time.Duration, helps func(step int, c model.Cluster) bool) *incident.Mitigation {
+func (a faultProfile) firstSetting(written whatif.Cluster, helps func(step int, c model.Cluster) bool) *incident.Mitigation {
 	losses := map[int]float64{}
 	for link, l := range a.loss {
 		losses[link] = l.share
@@ -149,7 +148,7 @@ func (a faultProfile) firstSetting(written whatif.Cluster, round time.Duration, 
 	mitigation := &incident.Mitigation{Step: 1}
 	var failover time.Duration
 
-	mitigation.Set = written.Cure(losses, round, func(c model.Cluster) bool {
+	mitigation.Set = written.Cure(losses, func(c model.Cluster) bool {
 		if c.Preferred().Number == written.Preferred().Number {
 			mitigation.Step++
 		}

@@ -53,7 +53,7 @@ func TestStallsAtTheLimit(t *testing.T) {
 	}
 }
 
-// TestManyInterruptionsHideNone: costly gaps still count, and keep their mitigation, when hundreds of slight delays have followed them.
+// TestManyInterruptionsHideNone: costly gaps still count when hundreds of slight delays have followed them.
 func TestManyInterruptionsHideNone(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -71,8 +71,8 @@ func TestManyInterruptionsHideNone(t *testing.T) {
 	})
 
 	early, late := analysisAt(10*time.Minute), analysisAt(l.Lasts)
-	if !late.Line.Hurts() || late.Mitigation == nil || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
-		t.Errorf("first %+v, then %+v with the cure %+v", early.Line.TokenLoss, late.Line.TokenLoss, late.Mitigation)
+	if !late.Line.Hurts() || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
+		t.Errorf("first %+v, then %+v", early.Line.TokenLoss, late.Line.TokenLoss)
 	}
 }
 

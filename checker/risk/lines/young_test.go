@@ -42,7 +42,7 @@ func TestTwoGaps(t *testing.T) {
 		})
 
 		analysisAt(second + time.Minute)
-		if s := analysisAt(l.Lasts); s.Line.Hurts() != x.hurts || (s.Line != nil) != x.hurts || (s.Mitigation != nil) != x.hurts {
+		if s := analysisAt(l.Lasts); s.Line.Hurts() != x.hurts || (s.Line != nil) != x.hurts || s.Mitigation != nil {
 			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Mitigation)
 		}
 	}

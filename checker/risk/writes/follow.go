@@ -11,14 +11,6 @@ import (
 type Answer struct {
 	At    time.Time
 	Links []Link
-
-	// Cure has edits of corosync.conf with which no link would be too bad, if one is and the caller knows some.
-	Cure []string
-}
-
-// TooBad reports whether a link is too bad for HA.
-func (a *Answer) TooBad() bool {
-	return slices.ContainsFunc(a.Links, func(l Link) bool { return len(l.TooBad) > 0 })
 }
 
 // Follower answers again and again for a growing record. It runs the model only if a link has changed. The zero value is

@@ -6,7 +6,6 @@
 package metrics
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -154,11 +153,8 @@ func (s *sender) timeouts() {
 		s.seconds(fatalDowntime, t.FatalDowntime)
 	}
 	if now := s.r.Tolerance; now != nil {
-		best := cmp.Or(now.Recommended, &now.Tolerance)
 		s.gauge(toleratedLoss, now.Loss, "running")
-		s.gauge(toleratedLoss, best.Loss, "recommended")
 		s.seconds(toleratedGap, now.Gap, "running")
-		s.seconds(toleratedGap, best.Gap, "recommended")
 	}
 	if t.TokenWarning > 0 {
 		s.seconds(tokenWarning, t.TokenWarning)

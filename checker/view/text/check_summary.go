@@ -163,8 +163,8 @@ func (s *summary) otherLimits() {
 		for _, l := range s.limitsWith(status) {
 			names = append(names, l.Title())
 		}
-		if status == whatif.Pass && s.Last().Tolerance != nil && s.Recommendation.Tolerance == nil {
-			names = append(names, "it stands "+s.Last().Tolerance.LossText()+" loss")
+		if status == whatif.Pass && s.Last().Tolerance != nil {
+			names = append(names, "it tolerates "+s.Last().Tolerance.LossText()+" packet loss")
 		}
 
 		if len(names) > 0 {

@@ -179,8 +179,8 @@ func (p *printer) budget() {
 		p.line("          with one link an outage of %s is safe, one of %s loses the token",
 			format.Time(t.SafeDowntime.Duration()), format.Time(t.FatalDowntime.Duration()))
 	}
-	if stands := view.Tolerance(r); stands != "" {
-		p.wrap("STANDS    ", stands)
+	if tolerance := view.Tolerance(r); tolerance != "" {
+		p.wrap("TOLERATES ", tolerance)
 	}
 	p.forecast()
 }

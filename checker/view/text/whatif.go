@@ -59,7 +59,7 @@ func (a *answerWriter) settings() {
 		a.way()
 		a.weak()
 		a.proposals()
-		a.recommendation()
+		a.tolerance()
 	}
 	a.figures()
 	a.failures()
@@ -68,7 +68,7 @@ func (a *answerWriter) settings() {
 	a.tried()
 	if !a.isPlan() {
 		a.proposals()
-		a.recommendation()
+		a.tolerance()
 	}
 	if a.Check == nil { // check lists its notes among the limits
 		a.list("NOTES", slices.Concat(a.Notes, a.Last().Notes))

@@ -90,28 +90,12 @@ func (a *answerWriter) procedure(diff string, steps []manual.Step) {
 	}
 }
 
-// recommendation says how bad a line the cluster stands, and which timers raise that.
-func (a *answerWriter) recommendation() {
-	r := a.Recommendation
-	if r == nil {
-		return
+// tolerance says how much packet loss the cluster tolerates.
+func (a *answerWriter) tolerance() {
+	if r := a.Recommendation; r != nil {
+		a.Line("\nPACKET LOSS")
+		a.Wrap("  ", 2, r.Text)
 	}
-
-	a.Line("\nON A BAD LINE")
-	a.Wrap("  ", 2, r.Text)
-	if r.Change == "" {
-		return
-	}
-
-	for flag := range strings.SplitSeq(strings.ReplaceAll(r.Change, " --", " \\\n--"), "\n") {
-		a.Line("    %s", flag)
-	}
-	a.Wrap("  ", 2, r.Caution)
-	if a.isPlan() || len(r.Steps) == 0 {
-		a.Wrap("  ", 2, "'quorumwatch advise' prints the commands, while every node is a member")
-		return
-	}
-	a.procedure(r.Diff, r.Steps)
 }
 
 // jobs lists the limits that jobs lack. The answer of check has them in its list.

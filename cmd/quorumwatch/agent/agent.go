@@ -193,7 +193,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	ring := newRing(c, guard, historyTask.takeRingPast)
 	ring.forecasts = &forecasts{cluster: ring.margin.Model, reports: a.reports, traces: a.traces}
 	ring.lossAnalyzer = newLossAnalyzer(ring.margin.Model, a.planner.Latest, a.reports, a.traces)
-	ring.writes = &writeWatch{cluster: ring.margin.Model, plans: a.planner.Latest, traces: a.traces, hurry: newSignal()}
+	ring.writes = &writeWatch{cluster: ring.margin.Model, traces: a.traces, hurry: newSignal()}
 	a.judge.ring = ring
 	a.judge.daemon = c.Daemon
 

@@ -87,9 +87,7 @@ func (t *tolerance) find(ctx context.Context, p *plan, sites map[string]string) 
 
 	found := &foundTolerance{at: time.Now(), file: fileOf(p), sites: sites}
 	if c, err := whatif.ReadCluster("corosync.conf", p.text, sites, record.Libknet); err == nil {
-		if now, recommended, _ := whatif.Tolerates(c, record, ctx.Err); now != nil { // After an error it stays unknown.
-			found.Tolerance = &checker.Tolerance{Tolerance: *now, Recommended: recommended}
-		}
+		found.Tolerance, _ = whatif.Tolerates(c, record, ctx.Err) // After an error it stays unknown.
 	}
 
 	t.newest.Store(found)

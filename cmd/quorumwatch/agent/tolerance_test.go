@@ -12,14 +12,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
-// change edits corosync.conf on all nodes, and reloads it. Without edits, it sets the recommended timers.
+// withdrawnTimers are the timers that release 0.8 recommended.
+var withdrawnTimers = []string{
+	"totem.interface.*.knet_ping_interval=200", "totem.interface.*.knet_ping_timeout=2350", "totem.token_retransmit=100", "totem.miss_count_const=2",
+}
+
+// change edits corosync.conf on all nodes, and reloads it.
 func (w badLineWorld) change(set ...string) {
 	w.t.Helper()
 
 	c, err := whatif.ReadCluster("corosync.conf", []byte(w.Text()), nil, "")
-	if len(set) == 0 {
-		_, set = c.WithRecommended(0)
-	}
 	if err == nil {
 		c, err = c.With(whatif.Changes{Set: set})
 	}
@@ -31,42 +33,20 @@ func (w badLineWorld) change(set ...string) {
 	}
 }
 
-// TestWarningOffersTimers follows the warning about a bad link. HA then bears it as the last one, and the agents page only
-// when it loses more than the cluster stands now.
-func TestWarningOffersTimers(t *testing.T) {
+// TestWarningOffersDisarming: beside a link that is too bad for HA, the warning says to disarm HA, and offers no setting.
+func TestWarningOffersDisarming(t *testing.T) {
 	tier.Nightly(t)
 
-	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
-		w.lines(45*time.Second, jittery(0.13))
+	for _, links := range [][]simnet.Link{{jittery(0.13)}, {{}, jittery(0.4)}} {
+		inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
+			w.lines(45*time.Second, links...)
 
-		fault := view.Mitigable(w.Report(3))
-		if m := w.sent("may be fenced"); fault == nil || m == nil || !strings.Contains(m.Text, "quorumwatch advise") || strings.Contains(m.Text, "disarm") {
-			t.Fatalf("the warning is %+v", m)
-		}
-
-		w.change(fault.Instruction.Cure.Set...)
-		w.lines(15*time.Second, jittery(0.13))
-		for range 15 {
-			w.lines(2*time.Second, jittery(0.13), dead)
-			w.expectStatus("At risk", "!may be fenced", "!quorumwatch advise")
-		}
-
-		w.lines(25*time.Second, jittery(0.35), dead)
-		w.expectStatus("Not safe", "may be fenced")
-	})
-}
-
-// TestDisarmingIsLeft: beside a link that is too bad even with the timers, the warning offers to disarm HA.
-func TestDisarmingIsLeft(t *testing.T) {
-	tier.Nightly(t)
-
-	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
-		w.lines(45*time.Second, simnet.Link{}, jittery(0.4))
-
-		if m := w.sent("may be fenced"); m == nil || !strings.Contains(m.Text, "disarm HA") || strings.Contains(m.Text, "timers") {
-			t.Errorf("the warning is %+v", m)
-		}
-	})
+			m := w.sent("may be fenced")
+			if m == nil || !strings.Contains(m.Text, "disarm HA") || strings.Contains(m.Text, "quorumwatch advise") || view.Mitigable(w.Report(3)) != nil {
+				t.Errorf("%+v: the warning is %+v", links, m)
+			}
+		})
+	}
 }
 
 // TestFailoverWithTimers: the longer ping timeout delays a failover, which must cost neither the token nor a message.
@@ -74,7 +54,7 @@ func TestFailoverWithTimers(t *testing.T) {
 	tier.Long(t)
 
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
-		w.change()
+		w.change(withdrawnTimers...)
 		w.lines(15 * time.Second)
 		w.lines(45*time.Second, dead)
 

@@ -9,21 +9,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
-	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
 // writeWatch finds the links that are too bad for HA. It is a task of its own, because a loss analysis can take longer
 // than its answer may.
 type writeWatch struct {
 	cluster func() *model.Cluster
-	plans   func() *plan
 	traces  *traces
 	hurry   signal
 	newest  atomic.Pointer[writes.Answer]
 
 	follower writes.Follower
-	cured    writes.Follower // It has the recommended timers.
-	asked    time.Time       // Only the judge uses it.
+	asked    time.Time // Only the judge uses it.
 }
 
 const writesEvery = 2 * time.Second
@@ -58,26 +55,6 @@ func (w *writeWatch) run(ctx context.Context, liveness *liveness) error {
 
 func (w *writeWatch) step(ctx context.Context, cluster *model.Cluster) {
 	if source, ok := w.traces.Source(ctx, cluster); ok {
-		answer := w.follower.Step(time.Now(), *cluster, source)
-		if answer.TooBad() {
-			answer.Cure = w.cure(answer.At, *cluster, source)
-		}
-		w.newest.Store(answer)
+		w.newest.Store(w.follower.Step(time.Now(), *cluster, source))
 	}
-}
-
-// cure returns the edits for the recommended timers, if corosync.conf lacks them and HA bears all links with them.
-func (w *writeWatch) cure(now time.Time, running model.Cluster, source model.Source) []string {
-	written, err := whatif.ReadCluster("corosync.conf", w.plans().text, nil, source.Record.Libknet)
-	if err != nil {
-		return nil
-	}
-
-	tolerant, set := written.WithRecommended(written.HealthyRound(source.Record))
-	running.Timeouts, running.Links = tolerant.Timeouts, tolerant.Links
-	if len(set) == 0 || w.cured.Step(now, running, source).TooBad() {
-		return nil
-	}
-
-	return set
 }

@@ -101,7 +101,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 
 		const foreseen = "if link 1 fails, all four nodes may be fenced"
 		w.everyNodeHas(checker.AtRisk, foreseen)
-		if m := w.sent(format.Capital(foreseen)); m == nil || m.Critical || !strings.Contains(m.Text, "let HA tolerate it. This prints the commands:\n   quorumwatch advise\n") {
+		if m := w.sent(format.Capital(foreseen)); m == nil || m.Critical || !strings.Contains(m.Text, "disarm HA while the other link works") {
 			t.Errorf("the warning is %+v", m)
 		}
 		if a, text := w.ask(1, preflight.Question{Link: "1"}); a.Verdict != preflight.No || !strings.Contains(text, "may be fenced") {

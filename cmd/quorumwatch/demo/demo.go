@@ -40,7 +40,7 @@ type Config struct {
 	Tour      bool   // three sites with a filled month, messages, a cure and an end
 	Room      bool   // that tour with three nodes in one room
 	Worsening bool   // a tour in which a line gets worse, until it is too unreliable for HA
-	Night     bool   // a tour of one bad night, without the recommended timers and with them
+	Night     bool   // a tour of one bad night, first with HA armed and then with HA disarmed in time
 	Listen    []string
 	Log       zerolog.Logger // of all agents
 

@@ -17,7 +17,6 @@ import (
 type inbox struct {
 	mu       sync.Mutex
 	messages []string         // The oldest is first. Each begins with a line for its time and subject.
-	set      []string         // the newest setting that a message has named
 	worst    checker.Severity // of all messages
 }
 
@@ -38,9 +37,6 @@ func (in *inbox) Notify(_ context.Context, n alerts.Notification) (thread string
 
 	in.messages = append(in.messages, fmt.Sprintf("%s  %s\n%s", time.Now().Format(time.TimeOnly), m.Subject, m.Text()))
 	in.worst = max(in.worst, n.Severity)
-	if cure := n.Incident.Instruction.Cure; cure != nil {
-		in.set = cure.Set
-	}
 	return "", nil
 }
 
@@ -48,12 +44,6 @@ func (in *inbox) all() []string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return slices.Clone(in.messages)
-}
-
-func (in *inbox) cure() []string {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return in.set
 }
 
 // has reports whether a message had a severity, or a higher one.

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
+	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
-// This file has the tour that plays one bad night twice: with the default timers, and with the recommended ones.
+// This file has the tour that plays one bad night twice: first nobody acts on the alert, and then somebody does.
 
 const nightLoss = 0.12
 
@@ -29,17 +29,14 @@ func nightSteps() []step {
 	lossy, last := nightLine(simnet.Link{}), nightLine(simnet.Link{Down: true})
 
 	return []step{
-		{text: "the cluster has the default timers. `quorumwatch check` recommends others, but nobody has set them", stays: 20 * time.Second},
+		{text: "the cluster has Proxmox's default settings, and HA is armed", stays: 20 * time.Second},
 		{text: "first night: link 0 to site b loses 12 % of the packets", fault: lossy, until: (*Demo).hasWarned, stays: 10 * time.Second},
 		{text: "first night: link 1 fails too, and nobody is awake", fault: last, until: (*Demo).hasFenced, stays: 15 * time.Second},
 		{text: "in the morning the links are repaired, and HA starts the guests of any fenced node again", until: (*Demo).isSafe, stays: 5 * time.Second},
-		{
-			text:  "the administrator runs the commands of `quorumwatch advise`, with HA armed",
-			begin: (*Demo).applyRecommended, until: (*Demo).hasRecommended, stays: 15 * time.Second,
-		},
-		{text: "second night: link 0 to site b loses 12 % of the packets again. The first night has used up this hour's warnings", fault: lossy, stays: 40 * time.Second},
-		{text: "second night: link 1 fails too, and nobody is awake", fault: last, stays: 2 * time.Minute},
-		{text: "the links are repaired. The tour is over, and the Month has both nights"},
+		{text: "second night: link 0 to site b loses 12 % of the packets again", fault: lossy, until: (*Demo).advisesDisarming, stays: 10 * time.Second},
+		{text: "second night: the administrator disarms HA while link 1 still works, as the status says", fault: lossy, begin: (*Demo).disarmHA, stays: 40 * time.Second},
+		{text: "second night: link 1 fails too. Writes to /etc/pve stall, but no node is fenced and the guests keep running", fault: last, stays: 2 * time.Minute},
+		{text: "the links are repaired, and the administrator arms HA again. The tour is over, and the Month has both nights", begin: (*Demo).armHA},
 	}
 }
 
@@ -48,19 +45,25 @@ func (d *Demo) hasFenced() bool {
 	return slices.ContainsFunc(d.cluster.Nodes, func(n *simulation.Node) bool { return n.Agent() == nil })
 }
 
-// applyRecommended gives the cluster the recommended timers. Its ring is so fast that they are the plain ones.
-func (d *Demo) applyRecommended() error {
-	cluster, err := whatif.ReadCluster(confFile, []byte(d.cluster.Text()), nil, "")
-	if err != nil {
-		return err
-	}
-
-	cluster, _ = cluster.WithRecommended(0)
-	return d.cluster.Reload(string(cluster.Text))
+// advisesDisarming reports whether the status of the node that is shown recommends to disarm HA.
+func (d *Demo) advisesDisarming() bool {
+	r := d.Report()
+	return r != nil && r.Standing != nil && r.Standing.Instruction.Disarm
 }
 
-// hasRecommended reports whether the node that is shown has confirmed those timers.
-func (d *Demo) hasRecommended() bool {
-	r := d.Report()
-	return r != nil && r.Tolerance != nil && r.Tolerance.Loss >= nightLoss
+// disarmHA stops the LRM and the CRM on all nodes.
+func (d *Demo) disarmHA() error {
+	for _, n := range d.cluster.Nodes {
+		d.cluster.Proxmox.Stop(n.ID, pvesim.LRM)
+		d.cluster.Proxmox.Stop(n.ID, pvesim.CRM)
+	}
+	return nil
+}
+
+// armHA starts them again.
+func (d *Demo) armHA() error {
+	for _, n := range d.cluster.Nodes {
+		d.cluster.Proxmox.Start(n.ID, pvesim.CRM, pvesim.LRM)
+	}
+	return nil
 }

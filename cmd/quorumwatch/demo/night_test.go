@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
@@ -15,7 +14,7 @@ func TestNights(t *testing.T) {
 	tier.Nightly(t)
 	tier.NoRace(t)
 
-	const warned, fenced, applied = 1, 2, 4
+	const warned, fenced, advised, disarmed = 1, 2, 4, 5
 
 	withDemo(t, Config{Night: true}, func(t *testing.T, d *Demo) {
 		tour := d.tour()
@@ -24,10 +23,10 @@ func TestNights(t *testing.T) {
 		for n, s := range tour.steps[:len(tour.steps)-1] {
 			begun, before := time.Now(), len(d.Messages())
 
-			var off, unsafe bool
+			var off bool
 			var status string
 			for ; int(tour.present.Load()) == n; time.Sleep(time.Second) {
-				off, unsafe = off || d.hasFenced(), unsafe || d.Report().Standing.State == checker.NotSafe
+				off = off || d.hasFenced()
 				status = statusOf(t, d.Report())
 			}
 
@@ -40,14 +39,14 @@ func TestNights(t *testing.T) {
 			switch {
 			case took > patience:
 				t.Errorf("step %d took %v", n, took)
-			case n == warned && (!says("quorumwatch advise") || !strings.Contains(status, "set the timers for a bad line") || says("disarm")):
-				t.Error("the warning does not offer the timers")
+			case n == warned && (!says("disarm HA") || says("quorumwatch advise")):
+				t.Error("the warning does not say to disarm HA, or offers a setting")
 			case n == fenced && !off:
-				t.Error("no node was fenced with the default timers")
-			case n == applied && !strings.Contains(status, "Stands about 12 % loss on the last link, with the settings that all members run"):
-				t.Error("the timers are not confirmed")
-			case n >= applied && (off || unsafe || says("may be fenced")):
-				t.Errorf("step %d: with the timers a node was fenced, or said to be in danger", n)
+				t.Error("no node was fenced while HA was armed")
+			case n == advised && !strings.Contains(status, "disarm HA"):
+				t.Error("the status does not say to disarm HA")
+			case n >= advised && off, n > disarmed && says("may be fenced"):
+				t.Errorf("step %d: a node was fenced in the second night, or said to be in danger with HA disarmed", n)
 			}
 		}
 	})

@@ -2,14 +2,11 @@ package demo
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
@@ -18,7 +15,7 @@ import (
 type plot struct {
 	cutOff, lossy []string // These nodes are behind the faulty cable or line.
 
-	cut, back, loses, tolerated, repaired string
+	cut, back, loses, repaired string
 }
 
 func roomPlot() plot {
@@ -27,10 +24,9 @@ func roomPlot() plot {
 		cut:    "somebody pulls the cable of pve3",
 		back:   "the cable is plugged in again, before pve3 is fenced",
 
-		lossy:     []string{"pve2"},
-		loses:     "the cable of pve2 begins to lose 1 % of the packets",
-		tolerated: "Corosync is safe, but the cable still loses packets: pve2 stays yellow",
-		repaired:  "the administrator replaces the bad plug",
+		lossy:    []string{"pve2"},
+		loses:    "the cable of pve2 begins to lose 1 % of the packets",
+		repaired: "the administrator replaces the bad plug",
 	}
 }
 
@@ -40,10 +36,9 @@ func sitesPlot() plot {
 		cut:    "the network to site south fails",
 		back:   "the line is back, before pve3 and pve4 are fenced",
 
-		lossy:     []string{"pve5"},
-		loses:     "the network to site witness begins to lose 1 % of the packets",
-		tolerated: "Corosync is safe, but the line still loses packets: it stays yellow",
-		repaired:  "the provider repairs the line",
+		lossy:    []string{"pve5"},
+		loses:    "the network to site witness begins to lose 1 % of the packets",
+		repaired: "the provider repairs the line",
 	}
 }
 
@@ -71,7 +66,7 @@ type step struct {
 // patience is how long a step waits for the agents. The losses are random, so no result is certain.
 const patience = 5 * time.Minute
 
-// steps returns a cut, a slow fault with its cure, and after each the return to Safe.
+// steps returns a cut, the return to Safe, and a link that loses packets until it is repaired.
 func (p plot) steps() []step {
 	dead := steady(p.cutOff, simnet.Link{Down: true})
 	lossy := steady(p.lossy, simnet.Link{Loss: 0.01})
@@ -80,9 +75,7 @@ func (p plot) steps() []step {
 		{text: "all is well. The last 30 days are invented; the agents measure everything from now on", stays: 20 * time.Second},
 		{text: p.cut, fault: dead, stays: 25 * time.Second},
 		{text: p.back, until: (*Demo).isSafe, stays: 10 * time.Second},
-		{text: p.loses, fault: lossy, until: (*Demo).cureIsSent, stays: 15 * time.Second},
-		{text: "the administrator changes corosync.conf as the message says", fault: lossy, begin: (*Demo).applyCure, until: (*Demo).isSafe, stays: 10 * time.Second},
-		{text: p.tolerated, fault: lossy, stays: 25 * time.Second},
+		{text: p.loses, fault: lossy, until: (*Demo).knowsSteadyLoss, stays: 30 * time.Second},
 		{text: p.repaired + ". The tour is over, and the Month has its incidents"},
 	}
 }
@@ -145,10 +138,10 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// cureIsSent reports whether a message has named a setting, and the agents know that the loss is steady.
-func (d *Demo) cureIsSent() bool {
+// knowsSteadyLoss reports whether the agents have found a packet loss that is steady, and so have a figure for it.
+func (d *Demo) knowsSteadyLoss() bool {
 	r := d.Report()
-	return d.inbox.cure() != nil && r != nil && slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Steady })
+	return r != nil && slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Steady })
 }
 
 // isSafe reports whether all agents say Safe, and have no open incident.
@@ -160,21 +153,4 @@ func (d *Demo) isSafe() bool {
 		}
 	}
 	return true
-}
-
-// applyCure edits corosync.conf as the last message with a setting says, and reloads the daemons.
-func (d *Demo) applyCure() error {
-	set := d.inbox.cure()
-	if set == nil {
-		return nil
-	}
-
-	cluster, err := whatif.ReadCluster(confFile, []byte(d.cluster.Text()), nil, "")
-	if err == nil {
-		cluster, err = cluster.With(whatif.Changes{Set: set})
-	}
-	if err != nil {
-		return fmt.Errorf("setting %s: %w", strings.Join(set, ", "), err)
-	}
-	return d.cluster.Reload(string(cluster.Text))
 }

@@ -27,28 +27,23 @@ var outcomes = []outcome{
 	{[]checker.Safety{checker.NotSafe}, true},
 	{[]checker.Safety{checker.Safe}, true},
 	{[]checker.Safety{checker.AtRisk, checker.NotSafe}, true},
-	{[]checker.Safety{checker.Safe}, true},
-	{[]checker.Safety{checker.Safe}, false},
 }
-
-// The steps of the cure, and of the fault that Corosync then tolerates.
-const curing, tolerating = 4, 5
 
 // TestTourBegins plays a tour up to the end of its cut.
 func TestTourBegins(t *testing.T) {
 	tier.Long(t)
-	playTour(t, Config{Room: true}, outcomes[:2], 1, 0)
+	playTour(t, Config{Room: true}, outcomes[:2], 1)
 }
 
-// TestWholeTours also plays the slow fault and its cure. With -v it prints the messages.
+// TestWholeTours also plays the link that loses packets. With -v it prints the messages.
 func TestWholeTours(t *testing.T) {
 	tier.Nightly(t)
-	t.Run("room", func(t *testing.T) { playTour(t, Config{Room: true}, outcomes, 2, 1) })
-	t.Run("sites", func(t *testing.T) { playTour(t, Config{Tour: true}, outcomes, 2, 1) })
+	t.Run("room", func(t *testing.T) { playTour(t, Config{Room: true}, outcomes, 2) })
+	t.Run("sites", func(t *testing.T) { playTour(t, Config{Tour: true}, outcomes, 2) })
 }
 
-// playTour checks the first steps of a tour, and the numbers of incidents and changes that its month then has.
-func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int) {
+// playTour checks the first steps of a tour, and the number of incidents that its month then has.
+func playTour(t *testing.T, c Config, outcomes []outcome, incidents int) {
 	tier.NoRace(t)
 
 	synctest.Test(t, func(t *testing.T) {
@@ -64,16 +59,8 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 		for n, want := range outcomes {
 			begun, before := time.Now(), len(d.Messages())
 			var last *checker.Report
-			first := d.Report()
 			for time.Sleep(time.Second / 2); int(tour.present.Load()) == n; time.Sleep(time.Second / 2) {
 				last = d.Report()
-			}
-
-			if n == curing && last.Corosync.LastLoss.After(first.At) {
-				t.Errorf("the cure has cost the token at %v", last.Corosync.LastLoss)
-			}
-			if n == tolerating {
-				checkTolerated(t, d)
 			}
 
 			if n == 0 && last.Severity > checker.Info {
@@ -87,7 +74,7 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 			}
 		}
 
-		checkMonth(t, d, incidents, changes)
+		checkMonth(t, d, incidents)
 		if page, list := ask(d, "/"), ask(d, "/messages"); !strings.Contains(page, `href="/messages"`) || !strings.Contains(list, "[critical]") {
 			t.Errorf("the pages lack the messages:\n%s\n%s", page, list)
 		}
@@ -102,30 +89,13 @@ func playTour(t *testing.T, c Config, outcomes []outcome, incidents, changes int
 	})
 }
 
-// checkTolerated checks that the page of each node has the fault, its chart and the change, and the month its line.
-func checkTolerated(t *testing.T, d *Demo) {
-	for _, n := range d.cluster.Nodes {
-		name := n.Name
-		page := ask(d, "/nodes/"+name+"/")
-		for _, want := range []string{"Safe. ", "The fault has not ended", "Loss, up to", "corosync.conf changed"} {
-			if !strings.Contains(page, want) {
-				t.Errorf("the page of %s lacks %q", name, want)
-			}
-		}
-	}
-
-	if !strings.Contains(ask(d, "/month"), "Loss, up to") {
-		t.Error("the month has no chart with the loss")
-	}
-}
-
-func checkMonth(t *testing.T, d *Demo, incidents, changes int) {
+func checkMonth(t *testing.T, d *Demo, incidents int) {
 	var m month.Month
 	if err := json.Unmarshal([]byte(ask(d, "/api/v1/month")), &m); err != nil {
 		t.Fatal(err)
 	}
 
-	if len(m.Days) != 30 || len(m.Jobs) < 28 || len(m.Incidents) != incidents || len(m.Changes) != changes {
+	if len(m.Days) != 30 || len(m.Jobs) < 28 || len(m.Incidents) != incidents || len(m.Changes) > 0 {
 		t.Errorf("the month has %d days, %d jobs, the incidents %+v and %d changes", len(m.Days), len(m.Jobs), m.Incidents, len(m.Changes))
 	}
 	for _, day := range m.Days[:len(m.Days)-1] {

@@ -142,8 +142,8 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 	if p.places != nil {
 		part(func() {
 			x.margin(p.report, e.basis)
-			if stands := view.Tolerance(p.report); stands != "" && e.details {
-				x.hang("", "    Stands  ", stands)
+			if tolerance := view.Tolerance(p.report); tolerance != "" && e.details {
+				x.hang("", " Tolerates  ", tolerance)
 			}
 		})
 	}

@@ -21,19 +21,25 @@ func cureIn(r *checker.Report) []string {
 	return nil
 }
 
-// applyCure edits corosync.conf as an agent has proposed, and reloads it.
+// ownTimers are timers that an administrator may choose against packet loss. The agents propose none for that, but they
+// must judge a cluster that has them.
+var ownTimers = []string{
+	"totem.interface.*.knet_ping_interval=200", "totem.interface.*.knet_ping_timeout=2150", "totem.token_retransmit=100", "totem.miss_count_const=2",
+}
+
+// applyCure edits corosync.conf as an agent has proposed, or else with ownTimers, and reloads it.
 func (p *recorder) applyCure() {
-	if p.record.Cure == nil {
-		p.record.tell(p.Now(), "admin    finds no setting to apply")
-		return
+	set := p.record.Cure
+	if set == nil {
+		set = ownTimers
 	}
 
-	cured, err := withCure(p.c, p.record.Cure)
+	cured, err := withCure(p.c, set)
 	if err != nil {
 		p.t.Fatal(err)
 	}
 
-	p.record.tell(p.Now(), "admin    applies %v", p.record.Cure)
+	p.record.tell(p.Now(), "admin    applies %v", set)
 	if err := p.Reload(string(cured.Text)); err != nil {
 		p.t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ type Case struct {
 	// ScriptEnds is when the Script has no more to play.
 	ScriptEnds time.Duration
 
-	// CureAt is when an administrator applies the setting that an agent proposes. Zero means never.
+	// CureAt is when an administrator applies the setting that an agent proposes, or else timers of their own. Zero means never.
 	CureAt time.Duration
 
 	// DeadlineAt is when an administrator reads the deadline. The faults are repaired at that deadline. Zero means never.
