@@ -169,6 +169,11 @@ func lintEntries() []Entry {
 	return out
 }
 
+// RunsOtherSettings reports whether a finding means that some daemon runs with other settings than corosync.conf has.
+func RunsOtherSettings(code string) bool {
+	return slices.Contains([]string{topology.RuntimeDrift, topology.ConfigVersion, topology.TokenDiffers, CodeRelief}, code)
+}
+
 // ProbePort names the port of probes in the texts of advice, which do not depend on the configuration.
 var ProbePort = strconv.Itoa(probe.DefaultPort) + " (or your `probe.port`)"
 

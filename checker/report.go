@@ -93,6 +93,9 @@ type Node struct {
 	Member    Tri      `json:"member"`    // of the local Corosync's membership
 	Reach     Reach    `json:"reach"`     // state according to the probes
 	Agent     Agent    `json:"agent"`
+
+	// NeedsRestart is true if its Corosync is known to run with another netmtu than corosync.conf has.
+	NeedsRestart bool `json:"needs_restart,omitempty"`
 }
 
 // Link is one knet link with its effective timers.

@@ -88,6 +88,11 @@ func apply(text []byte, e Edit) ([]byte, error) {
 	case e.Value == "":
 		f.remove(prefix, name)
 	case f.replace(prefix, name, e.Value):
+	case strings.HasPrefix(prefix, "totem.interface.") && f.hasRingNumbers():
+		return nil, &EditError{
+			Reason: e.Key + ": the sections interface{} are numbered with ringnumber, which Proxmox VE reads and Corosync 3 ignores, so they would disagree about the link of this key",
+			Hint:   "first rename ringnumber to linknumber in each section interface{}",
+		}
 	default:
 		s, err := f.section(prefix)
 		if err != nil {
@@ -96,6 +101,16 @@ func apply(text []byte, e Edit) ([]byte, error) {
 		f.insert(s, name, e.Value)
 	}
 	return bytes.Join(f.lines, nil), nil
+}
+
+// hasRingNumbers reports whether a section interface{} has the number of a link other than 0 only as a ringnumber. Corosync 3 takes
+// that section for link 0, but PVE::Corosync keys it by its ringnumber, and drops one of two sections with the same key.
+func (f *textFile) hasRingNumbers() bool {
+	return slices.ContainsFunc(f.sections, func(s *textSection) bool {
+		otherRing := slices.ContainsFunc(s.keys, func(k textKey) bool { return k.name == "ringnumber" && k.value != "0" })
+
+		return otherRing && s.prefix == "totem.interface.0"
+	})
 }
 
 // replace replaces every value of a key and reports whether there was one.

@@ -77,6 +77,7 @@ func buildCluster(f *facts.Facts, configured *clusterState) checker.Cluster {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		n.Member = f.Daemon.Member(n.ID)
+		n.NeedsRestart = slices.Contains(f.In.Cluster.NeedRestart, n.ID)
 
 		if n.ID == f.In.Cluster.Local {
 			n.Local = true

@@ -110,6 +110,9 @@ func fileRemedies() map[string][]remedy {
 			{words: "less than half of the token timeout", apply: setTotem(pings + "1800;}"), promise: failsOverInTime},
 		},
 
+		"withdrawn-settings": {{words: "return to the default settings", apply: setTotem("")}},
+		"netmtu-small":       {{words: "use knet_mtu instead", apply: setTotem("knet_mtu: 1300")}},
+
 		"even-split": {
 			{words: "remove a node", apply: setNodes(3), promise: keepsQuorum([]uint32{1, 2}, []uint32{3})},
 			{words: "add a QDevice", apply: setQuorum(device), promise: keepsQuorum([]uint32{1, 2}, []uint32{3, 4})},

@@ -67,7 +67,7 @@ type Rule struct {
 
 // Rules returns all rules.
 func Rules() []Rule {
-	return slices.Concat(linkRules, timerRules, quorumRules, networkRules, hostRules, portRules)
+	return slices.Concat(linkRules, timerRules, withdrawnRules, quorumRules, networkRules, hostRules, portRules)
 }
 
 // Check runs all rules. It returns serious findings first, sorted by code and subject.

@@ -62,7 +62,7 @@ func (m *merger) versions() {
 
 // restarts names the nodes on which a new netmtu is not in force yet.
 func (m *merger) restarts() {
-	if m.current && slices.ContainsFunc(m.in.Status.Runtime.Drift, func(p corosync.Problem) bool { return p.Key == corosync.KeyNetMTU }) {
+	if m.current && m.in.Config != nil && corosync.NeedsRestart(m.in.Config, m.in.Status.Runtime.Drift, m.in.Status.SRP) {
 		m.c.NeedRestart = append(m.c.NeedRestart, m.c.Local)
 	}
 	for _, v := range m.in.Views {
@@ -73,7 +73,7 @@ func (m *merger) restarts() {
 
 	slices.Sort(m.c.NeedRestart)
 	for _, id := range m.c.NeedRestart {
-		m.report(RuntimeDrift, m.nodeName(id)+"/netmtu", "the new netmtu is not in force on %s until its Corosync restarts", m.nodeName(id))
+		m.report(RuntimeDrift, m.nodeName(id)+"/netmtu", "%s runs with another netmtu than corosync.conf has, until its Corosync restarts: `quorumwatch advise` prints the steps", m.nodeName(id))
 	}
 }
 

@@ -160,10 +160,10 @@ func TestDisagreements(t *testing.T) {
 		{"this node has missed the reload", func(in *topology.Input) { in.Status.Members[0].ConfigVersion = 6 }, topology.RuntimeDrift, "a1 has missed the reload"},
 		{"this node lacks a new netmtu", func(in *topology.Input) {
 			in.Status.Runtime.Drift = []corosync.Problem{{Key: corosync.KeyNetMTU}}
-		}, topology.RuntimeDrift, "not in force on a1 until its Corosync restarts"},
+		}, topology.RuntimeDrift, "a1 runs with another netmtu than corosync.conf has, until its Corosync restarts"},
 		{"a peer lacks it", func(in *topology.Input) {
 			in.Views = []mesh.PeerStatus{{Node: 4, ConfigVersion: 7, NeedsRestart: true}}
-		}, topology.RuntimeDrift, "not in force on b1"},
+		}, topology.RuntimeDrift, "b1 runs with another netmtu"},
 		{"a peer's file", func(in *topology.Input) { in.Views = []mesh.PeerStatus{{Node: 4, ConfigVersion: 8}} }, topology.ConfigVersion, "b1 has config_version 8"},
 		{"a peer's token", func(in *topology.Input) {
 			in.Views = []mesh.PeerStatus{{Node: 4, Corosync: true, Token: time.Second, ConfigVersion: 7}}

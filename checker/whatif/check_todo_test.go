@@ -50,7 +50,7 @@ func TestTodoOrder(t *testing.T) {
 	}
 
 	r, names := todoOf(t, in)
-	if want := "backup, vote layout, links, timers, replication, bond-lacp-slow, no-receiver, tail RTT"; names != want {
+	if want := "backup, vote layout, links, replication, bond-lacp-slow, no-receiver, tail RTT"; names != want {
 		t.Errorf("got  %s\nwant %s\n%+v", names, want, r.Check.Todo)
 	}
 }

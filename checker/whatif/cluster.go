@@ -33,9 +33,19 @@ type Cluster struct {
 	Switches      []Switch          // that the nodes are known to be plugged into; only Stand and Try examine them
 	Present       *Present          // the state that failures start from; nil: healthy, except for Down
 	Ceph          *Ceph             // nil: the cluster has none
+	Unapplied     Unapplied         // what the daemons do not run of Text, as far as that is known
 
 	someSites bool     // nodes may lack a site although others have one
 	leaving   []string // those of Down that TakeDown has added, in its order
+}
+
+// Unapplied says how the running daemons differ from corosync.conf.
+type Unapplied struct {
+	// Differs is true if some daemon runs with other settings than the file has.
+	Differs bool
+
+	// Restart has the names of the nodes on which only a restart of Corosync ends that.
+	Restart []string
 }
 
 // Shared is a switch, port or provider that several links depend on: they fail together.

@@ -61,7 +61,7 @@ func (c Cluster) needed(set []string) (needed []string) {
 
 // proposeCure answers with the cure that the agents have tested for a fault. It needs no search, and no long record.
 func (j *judge) proposeCure(r *Report) error {
-	p, _, err := j.proposalOf(j.Fault.Instruction.Cure)
+	p, _, err := j.proposalOfCure(j.Fault.Instruction.Cure)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ const repairOrCure = "'quorumwatch status' says where to repair, and 'quorumwatc
 
 // proposeWithFigures shows what a cure of the agents does on the record, and proposes it if it helps there.
 func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Mitigation) (proposed bool, err error) {
-	p, changed, err := j.proposalOf(cure)
+	p, changed, err := j.proposalOfCure(cure)
 	if err != nil {
 		return false, err
 	}
@@ -135,19 +135,26 @@ func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Mitig
 	return s.Refused == "", nil
 }
 
-// proposalOf returns a cure in the words of the agents, with its steps, and the cluster that has it.
-func (j *judge) proposalOf(cure *incident.Mitigation) (Proposal, Cluster, error) {
-	changes := Changes{Set: cure.Set}
+// proposalOfCure returns a cure of the agents with its steps, and the cluster that has it.
+func (j *judge) proposalOfCure(cure *incident.Mitigation) (Proposal, Cluster, error) {
+	p, changed, err := j.proposalOf(Changes{Set: cure.Set})
+	if err != nil {
+		return p, changed, fmt.Errorf("the setting that the agent proposes does not fit corosync.conf: %w", err)
+	}
+	p.Text = cureText(cure)
 
+	return p, changed, nil
+}
+
+// proposalOf returns a change of corosync.conf with its steps, and the cluster that has it.
+func (j *judge) proposalOf(changes Changes) (Proposal, Cluster, error) {
 	changed, err := j.Cluster.With(changes)
 	if err != nil {
-		return Proposal{}, changed, fmt.Errorf("the setting that the agent proposes does not fit corosync.conf: %w", err)
+		return Proposal{}, changed, err
 	}
 
-	return Proposal{
-		Text:   cureText(cure),
-		Change: changes.String(),
-		Steps:  j.steps(&changed, changes),
-		Before: j.Cluster.Text, After: changed.Text, changes: changes,
-	}, changed, nil
+	p := Proposal{Change: changes.String(), Before: j.Cluster.Text, After: changed.Text, changes: changes}
+	j.addRequest(&p, &changed, changes)
+
+	return p, changed, nil
 }

@@ -134,9 +134,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 			r.Notes = append(r.Notes, s.Name+" changes nothing that the model depends on")
 		}
 	}
-	for _, n := range last.cluster.Nodes {
-		r.Guests += n.Guests
-	}
+	r.Guests = last.cluster.AllGuests()
 	if in.Trace == nil {
 		r.Assumed = j.Network.describe(last.cluster) + j.resets(last.cluster)
 	}
@@ -150,6 +148,9 @@ func (j *judge) answer(in Input) (*Report, error) {
 			return nil, err
 		}
 		r.State = l.stateWords(in.Observer)
+	}
+	if in.Propose && !in.Failures && len(in.Changes) == 0 && in.Cluster.needsWayOut() {
+		return r, j.proposeWayOut(r)
 	}
 	if in.Propose && in.Fault != nil {
 		return r, j.proposeCure(r)

@@ -81,7 +81,7 @@ func TestLintNamesCorosync2(t *testing.T) {
 
 // TestLintCorrectsManyKeysAtOnce: trying them one by one would take minutes.
 func TestLintCorrectsManyKeysAtOnce(t *testing.T) {
-	f := Lint("c", confWith(numbered("interface {;linknumber: 0;knet_ping_intervl: 200;};#%d", 150), ""), lint.Input{})
+	f := Lint("c", confWith(numbered("interface {;linknumber: 0;knet_ping_intervl: 750;};#%d", 150), ""), lint.Input{})
 	if f.Cure == nil || Lint("c", f.Cure.After, lint.Input{}).Answer != Good {
 		t.Errorf("%s, and the correction is %+v", f.Text, f.Cure)
 	}

@@ -23,6 +23,9 @@ type Proposal struct {
 	Before []byte        `json:"-"`               // corosync.conf as it is, and changed; nil if the change is more than that
 	After  []byte        `json:"-"`
 
+	// Request describes the change for those who have to approve it. Only a proposal with Steps for corosync.conf has one.
+	Request *Request `json:"request,omitempty"`
+
 	// Caution is what to know before a running cluster gets the change.
 	Caution string `json:"caution,omitempty"`
 
@@ -232,6 +235,9 @@ func corrections(c *corosync.Config, problems []corosync.Problem, keep ...string
 		out = []candidate{all}
 	}
 
+	if edits := c.Withdrawn().Edits(); len(edits) > 0 {
+		add(edits...)
+	}
 	for _, option := range quorumOptions(c) {
 		add(option)
 	}

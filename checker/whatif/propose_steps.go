@@ -3,82 +3,115 @@ package whatif
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // This file says how and when to apply a proposal.
 
-// steps returns how to apply changes of the timers to the file of j.Cluster. changed has them.
-func (j *judge) steps(changed *Cluster, changes Changes) []manual.Step {
-	const members = "check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit"
+const versionKey = "totem.config_version"
 
-	before := j.Cluster.Conf
+// A procedure takes a running cluster from one corosync.conf to another. The way back is a procedure too.
+type procedure struct {
+	from, to  *Cluster
+	changes   Changes // It is empty if only restarts are left.
+	proxmox   bool
+	haVersion string
+}
+
+// steps returns the whole procedure.
+func (p procedure) steps() []manual.Step {
+	members := "corosync-quorumtool -s"
+	if p.proxmox {
+		members = "pvecm status"
+	}
+
+	var disarm, arm []manual.Step
+	switch {
+	case p.proxmox && p.needsDisarming():
+		off, on := proxmox.DisarmSteps(p.haVersion)
+		disarm, arm = off, []manual.Step{on}
+	case len(p.restarts()) > 0:
+		disarm = []manual.Step{manual.Do("stop what would fence a node, such as Pacemaker and SBD")}
+		arm = []manual.Step{manual.Do("start again what you have stopped")}
+	}
+
+	var restart []manual.Step
+	if nodes := p.restarts(); len(nodes) > 0 {
+		text := fmt.Sprintf("restart Corosync on %s, because a reload changes neither netmtu nor link_mode. "+
+			"Take one node at a time, and go on only when every node is a member again", format.List(nodes))
+		restart = []manual.Step{manual.Do(text, "systemctl restart corosync", members)}
+	}
+
+	first := manual.Do("check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit", members)
+
+	return slices.Concat([]manual.Step{first}, disarm, p.edit(), restart, arm)
+}
+
+// needsDisarming reports whether a node can lose quorum on the way. Nodes with different timeouts can split the ring;
+// all other timers may differ while the reload is under way.
+func (p procedure) needsDisarming() bool {
+	before, after := p.from.Timeouts, p.to.Timeouts
+
+	return before.Token != after.Token || before.Consensus != after.Consensus || len(p.restarts()) > 0
+}
+
+// restarts returns the nodes whose Corosync has to restart.
+func (p procedure) restarts() (names []string) {
+	if restartKey(p.from.Conf, p.to.Conf) == "" {
+		return p.from.Unapplied.Restart
+	}
+
+	for _, n := range p.from.Nodes {
+		names = append(names, n.String())
+	}
+	return names
+}
+
+// edit returns the steps that change the file and make the daemons read it.
+func (p procedure) edit() []manual.Step {
+	if p.changes.String() == "" {
+		return nil
+	}
+
 	reload := manual.Do("reload once more, because a node can miss the first reload, and older versions of Corosync apply knet's timers only at the second",
 		"sleep 5; corosync-cfgtool -R")
-	again := manual.Do("run quorumwatch advise again. It shows the new tolerance at once, and the effect on your network after an hour")
 
-	edit := []manual.Step{
-		manual.Do("keep a copy of /etc/corosync/corosync.conf, edit the file on every node as the diff above shows, then run on one", "corosync-cfgtool -R"),
-		reload,
-	}
-	if !j.onProxmox(changed.Conf) {
-		const status = "corosync-quorumtool -s"
-		restart := restartSteps(before, changed.Conf, status)
-		if restart != nil {
-			stop := manual.Do("stop what would fence a node, such as Pacemaker and SBD")
-			restart = slices.Concat([]manual.Step{stop}, restart, []manual.Step{manual.Do("start again what you have stopped")})
-		}
-		return slices.Concat([]manual.Step{manual.Do(members, status)}, edit, restart, []manual.Step{again})
-	}
-
-	// Nodes with different timeouts can split the ring. All other timers may differ while the reload is under way.
-	restart := restartSteps(before, changed.Conf, "pvecm status")
-	var disarm, arm, back []manual.Step
-	armed, around := "HA can stay armed. ", "check the members"
-	if changed.Timeouts.Token != j.Cluster.Timeouts.Token || changed.Timeouts.Consensus != j.Cluster.Timeouts.Consensus || restart != nil {
-		off, on := proxmox.DisarmSteps(j.HAVersion)
-		disarm, arm, armed, around = off, []manual.Step{on}, "", "check the members and disarm HA as above"
-	}
-
-	if _, versioned := changed.Conf.Values["totem.config_version"]; versioned { // Proxmox VE's file always is.
-		from := before.Version
-		apply, undo := proxmoxEdit(from, changes)
-		edit = []manual.Step{
-			manual.Do(fmt.Sprintf("on one node, make a backup and put the changed file into place. %sAfter STOP, do not go on: the file is as it was", armed), apply),
+	if _, versioned := p.to.Conf.Values[versionKey]; !p.proxmox || !versioned { // Proxmox VE's file always has a version.
+		return []manual.Step{
+			manual.Do("on every node, install the changed file. After STOP, do not go on: the file is as it was",
+				editCommand("/etc/corosync/corosync.conf", p.changes)),
+			manual.Do("on one node, reload", "corosync-cfgtool -R"),
 			reload,
-			manual.Do(fmt.Sprintf("check that every node runs version %d. If one does not, reload again", from+1), "corosync-cmapctl runtime.members | grep config_version"),
 		}
-		back = []manual.Step{manual.Do("only to go back: "+around+", and run this on the node with the backup. After STOP, the file is as it was",
-			append([]string{undo}, reload.Commands...)...)}
 	}
 
-	return slices.Concat([]manual.Step{manual.Do(members, "pvecm status")}, disarm, edit, restart, arm, []manual.Step{again}, back)
+	armed := "HA can stay armed. "
+	if p.needsDisarming() {
+		armed = ""
+	}
+
+	return []manual.Step{
+		manual.Do("on one node, install the changed file. "+armed+"After STOP, do not go on: the file is as it was", editCommand("/etc/pve/corosync.conf", p.changes)),
+		reload,
+		manual.Do("check that every node runs the config_version of the file. If one does not, reload again",
+			"grep config_version /etc/pve/corosync.conf; corosync-cmapctl runtime.members | grep config_version"),
+	}
 }
 
 // onProxmox reports whether the steps for a file must be those of Proxmox VE.
 func (j *judge) onProxmox(c *corosync.Config) bool { return j.fenced() || lint.WrittenByProxmox(c) }
 
-// proxmoxEdit returns the command that changes Proxmox VE's corosync.conf of some config_version, and the one that undoes that.
-// Each first checks the version. So a repeated one keeps the backup, and the way back undoes no later change.
-func proxmoxEdit(from uint64, changes Changes) (apply, undo string) {
-	const (
-		file   = "/etc/pve/corosync.conf"
-		edited = file + ".new" // The file itself takes effect as soon as it is written.
-		move   = "mv " + edited + " " + file
-	)
-
-	backup := fmt.Sprint("/root/corosync.conf.", from)
-	at := func(version uint64, commands ...string) string {
-		return fmt.Sprintf(`grep -q "^\s*config_version:\s*%d\b" %s && %s || echo STOP`, version, file, strings.Join(commands, " && "))
-	}
-
-	return at(from, "cp "+file+" "+backup, fmt.Sprintf("quorumwatch plan %s %s --print-conf >%s", backup, changes, edited), move),
-		at(from+1, fmt.Sprintf(`sed "s/config_version:.*/config_version: %d/" %s >%s`, from+2, backup, edited), move)
+// editCommand returns the command that edits a corosync.conf in place. Proxmox VE's file takes effect as soon as it is
+// written, so the command edits a copy with a name of its own, and moves it into place only if Corosync accepts it.
+// Running the command again changes nothing.
+func editCommand(file string, changes Changes) string {
+	return fmt.Sprintf(`f=%s; t=$(mktemp $f.XXXXXX) && chmod --reference=$f "$t" && quorumwatch plan $f %s --print-conf >"$t" && corosync -t -c "$t" && mv "$t" $f || { rm -f "$t"; echo STOP; }`,
+		file, changes)
 }
 
 // absentNodes returns the names of the nodes that are not members.

@@ -1,15 +1,11 @@
 package whatif
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -20,7 +16,7 @@ func proposalFor(t *testing.T, haVersion string) Proposal {
 	}
 
 	j := &judge{Input: Input{Cluster: c, HAVersion: haVersion}}
-	p, _, err := j.proposalOf(&incident.Mitigation{Set: []string{"totem.token=5000"}})
+	p, _, err := j.proposalOf(Changes{Set: []string{"totem.token=5000"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,68 +72,9 @@ func TestStepsDisarmHA(t *testing.T) {
 	}
 }
 
-// TestStepsThereAndBack runs the commands of advise and of the guide in a folder, each of them twice. A function stands in
-// for quorumwatch; the script print-conf of cmd/quorumwatch runs them with the program.
-func TestStepsThereAndBack(t *testing.T) {
-	p := proposalFor(t, "")
-	const (
-		changesFiles = `^grep `
-		program      = `quorumwatch() { test "$*" = "plan corosync.conf.7 --set totem.token=5000 --print-conf" && cat printed; }; `
-	)
-
-	var ofGuide []string
-	for line := range strings.Lines(readGuide(t, "network.md")) {
-		if line = strings.TrimSpace(line); regexp.MustCompile(changesFiles).MatchString(line) {
-			ofGuide = append(ofGuide, "v=7 set='--set totem.token=5000'; "+line)
-		}
-	}
-
-	for name, commands := range map[string][]string{"advise": commandsOf(p, changesFiles), "guide": ofGuide} {
-		t.Run(name, func(t *testing.T) {
-			if len(commands) != 2 {
-				t.Fatalf("the commands are %q", commands)
-			}
-			apply, goBack := commands[0], commands[1]
-
-			dir := t.TempDir()
-			write := func(name, text string) {
-				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			run := func(command, want string, stops bool) {
-				t.Helper()
-
-				cmd := exec.Command("sh", "-c", program+strings.NewReplacer("/etc/pve/", "", "/root/", "").Replace(command))
-				cmd.Dir = dir
-				out, _ := cmd.Output() // The files tell.
-
-				file, _ := os.ReadFile(filepath.Join(dir, "corosync.conf"))
-				backup, _ := os.ReadFile(filepath.Join(dir, "corosync.conf.7"))
-				if string(file) != want || string(backup) != string(p.Before) || (string(out) == "STOP\n") != stops {
-					t.Fatalf("%s prints %q, and leaves\n%s\nwith the backup\n%s", command, out, file, backup)
-				}
-			}
-			withVersion := func(n int) string {
-				return strings.Replace(string(p.Before), "config_version: 7", fmt.Sprint("config_version: ", n), 1)
-			}
-			before, after := string(p.Before), string(p.After)
-
-			write("corosync.conf", before)
-			run(apply, before, true) // The program fails.
-			run(goBack, before, true)
-
-			write("printed", after)
-			run(apply, after, false)
-			run(apply, after, true)
-
-			run(goBack, withVersion(9), false)
-			run(goBack, withVersion(9), true)
-			run(apply, withVersion(9), true)
-
-			// Somebody has changed the file since.
-			write("corosync.conf", withVersion(80))
-			run(goBack, withVersion(80), true)
-		})
+// TestGuideHasTheCommand: the script print-conf of cmd/quorumwatch runs that command.
+func TestGuideHasTheCommand(t *testing.T) {
+	if command := editCommand("/etc/pve/corosync.conf", Changes{Set: []string{"totem.token=5000"}}); !strings.Contains(readGuide(t, "network.md"), command+"\n") {
+		t.Errorf("the guide lacks %s", command)
 	}
 }

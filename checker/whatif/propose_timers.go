@@ -59,8 +59,8 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 			losses = s.losses()
 			effect.add(j.mistakes(c), slices.Concat(s.Weak, j.mistakes(&changed)))
 			effect.add(nil, weakOf(now.Weak, true)) // other timers do not change the layout
-			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Effect: effect, Before: c.Text, After: changed.Text,
-				Steps: j.steps(&changed, x.Changes), changes: x.Changes}
+			best = &Proposal{Text: x.String(), Change: x.Changes.String(), Effect: effect, Before: c.Text, After: changed.Text, changes: x.Changes}
+			j.addRequest(best, &changed, x.Changes)
 			if cured {
 				break
 			}
@@ -74,9 +74,10 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		if err != nil {
 			return err
 		}
-		best.Steps = j.steps(&changed, j.appended(best.changes))
+		j.addRequest(best, &changed, j.appended(best.changes))
 		if best.Before, best.After = j.Cluster.Text, changed.Text; bytes.Equal(best.Before, best.After) {
-			best.Before, best.After, best.Steps = nil, nil, []manual.Step{manual.Do("leave corosync.conf as it is: the proposal only undoes --set")}
+			best.Before, best.After, best.Request = nil, nil, nil
+			best.Steps = []manual.Step{manual.Do("leave corosync.conf as it is: the proposal only undoes --set")}
 		}
 	}
 	covered := func(p Proposal) bool {
@@ -128,9 +129,6 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	}
 	return err
 }
-
-// lossyLink is the packet loss of a link from which no longer token is tried.
-const lossyLink = 0.005
 
 // timers returns other settings of Corosync's timers, the cheapest first. A longer token delays every new membership.
 //
@@ -192,7 +190,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		}
 	}
 	// A longer token helps against late packets. On a lossy link it makes each stall longer, and so brings a fence closer.
-	if r != nil && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= lossyLink }) {
+	if r != nil && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= highLoss }) {
 		return out
 	}
 	longer := []time.Duration{token * 3 / 2, token * 2, token * 3}

@@ -21,7 +21,7 @@ func TestProposalIsNotWorse(t *testing.T) {
 	}
 	proposed := 0
 
-	for seed := range uint64(15) {
+	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		w := world{
 			sites: []int{2, 1}, links: 2, totem: proxmoxNow, length: 3 * time.Minute, seed: seed,

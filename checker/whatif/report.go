@@ -57,6 +57,15 @@ func (answers) Words() []string { return []string{"good", "change", "bad", "unkn
 // Last returns the setting that the answer is about.
 func (r *Report) Last() *Setting { return &r.Settings[len(r.Settings)-1] }
 
+// ClusterName returns the name of the cluster that the answer is about, or "" if Corosync refuses its file.
+func (r *Report) ClusterName() string {
+	if len(r.Settings) == 0 {
+		return ""
+	}
+
+	return r.Settings[0].cluster.Conf.ClusterName
+}
+
 // Label returns the answer as a word that begins its text. A good one is a question while the sites are unknown, because
 // people stop reading at GOOD.
 func (r *Report) Label() string {

@@ -32,19 +32,6 @@ func restartCaution(before, after *corosync.Config, proxmox bool) string {
 	return lint.RestartFor(key, proxmox) + "; the steps: " + manual.Page("guide/network.md#change-link_mode")
 }
 
-// restartSteps returns the steps that follow the reload of a change, if it needs any. members lists the members.
-func restartSteps(before, after *corosync.Config, members string) []manual.Step {
-	key := restartKey(before, after)
-	if key == "" {
-		return nil
-	}
-
-	return []manual.Step{
-		manual.Do("a reload does not change "+key+". Restart Corosync on one node after the other, and go on only when every node is a member again. "+
-			"Going back needs these restarts too", "systemctl restart corosync", members),
-	}
-}
-
 // addRestarts names the restart that a change or a proposal needs.
 func (j *judge) addRestarts(r *Report) error {
 	before := j.Cluster.Conf

@@ -50,7 +50,9 @@ func TestLinkModeRestart(t *testing.T) {
 		case edit == "totem.link_mode=": // That is the mode that runs, so HA stays armed.
 			want = nil
 		}
-		if got := commandsOf(Proposal{Steps: j.steps(r.Last().cluster, change)}, "crm-command|restart"); !slices.Equal(got, want) {
+		var p Proposal
+		j.addRequest(&p, r.Last().cluster, change)
+		if got := commandsOf(p, "crm-command|restart"); !slices.Equal(got, want) {
 			t.Errorf("the steps for %s: %q", edit, got)
 		}
 	}

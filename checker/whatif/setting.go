@@ -76,11 +76,14 @@ func (s *Setting) worseFailover(now *Setting) string {
 	was := cmp.Or(now.LinkDeath, &LinkDeath{WorstGap: now.Timers.Token}) // nil if the current token is too short to circulate
 	late := func(d *LinkDeath, t Timers) bool { return float64(d.WorstGap) >= lateShare*float64(t.Token) }
 
+	// With the default ping timers a failover takes about that share of any token timeout, and chance decides on which side it falls.
+	waitsLonger := 2*s.Timers.PingTimeout > s.Timers.Token
+
 	switch d := s.LinkDeath; {
 	case d == nil:
 	case d.Lost > was.Lost:
 		return fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
-	case late(d, s.Timers) && !late(was, now.Timers):
+	case waitsLonger && late(d, s.Timers) && !late(was, now.Timers):
 		return fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
 			d.Link, format.Time(d.WorstGap.Duration()), format.Time(s.Timers.Token.Duration()))
 	}

@@ -41,7 +41,15 @@ func (j *judge) addTolerance(r *Report) error {
 		}
 	}
 
+	// The figure of the file would be a false assurance while the daemons run with something else.
+	if current := &r.Settings[0]; current.cluster.Unapplied.Differs {
+		current.Tolerance = nil
+	}
+
 	switch now := r.Last(); {
+	case now.Tolerance == nil && now.cluster.Unapplied.Differs:
+		r.Recommendation = &Recommendation{"The packet loss that this cluster tolerates is unknown until every node runs the settings of corosync.conf. " +
+			"'quorumwatch status' names the nodes that do not."}
 	case now.Tolerance != nil:
 		const text = "If only one link works, this cluster tolerates %s packet loss on it, and interruptions of %s."
 		r.Recommendation = &Recommendation{fmt.Sprintf(text, now.Tolerance.LossText(), format.Time(now.Tolerance.Gap.Duration()))}
@@ -53,9 +61,12 @@ func (j *judge) addTolerance(r *Report) error {
 	return nil
 }
 
-// wasMeasured reports whether clusters of this kind were measured. Those had knet, and the watchdog of Proxmox VE.
+// wasMeasured reports whether clusters of this kind were measured. Those had knet, the watchdog of Proxmox VE, and no
+// heartbeat of Totem, which the model lacks.
 func (c *Cluster) wasMeasured() bool {
-	return len(c.Nodes) >= 2 && len(c.Nodes) <= writes.MostNodes && c.Conf.Transport == "knet" && c.Watchdog == 0
+	usual := c.Conf.Transport == "knet" && c.Watchdog == 0 && c.Timeouts.HeartbeatFailuresAllowed == 0
+
+	return usual && len(c.Nodes) >= 2 && len(c.Nodes) <= writes.MostNodes
 }
 
 // findTolerance leaves the Tolerance of a setting nil if the model does not apply to it.

@@ -74,6 +74,43 @@ func TestToleranceBesideHA(t *testing.T) {
 	}
 }
 
+// TestToleranceWithGuests: wherever a watchdog expired beside hundreds of guests, the stated tolerance is at most half of
+// that loss, and the link counts as too bad for HA.
+func TestToleranceWithGuests(t *testing.T) {
+	tier.Long(t)
+
+	expired := 0
+	for _, run := range measuredRuns(t, "testdata/guests_ha.csv") {
+		if run["expired"] != "1" {
+			continue
+		}
+		expired++
+
+		c := fileOf(t, run["sites"], 1, strings.Fields(run["set"])...)
+		for k := range c.Nodes {
+			c.Nodes[k].Guests = int(run.number("guests")) / len(c.Nodes)
+		}
+		rtt := time.Duration(run.number("rtt_ms") * float64(time.Millisecond))
+		if stated := 100 * recommended(t, c, rtt).Last().Tolerance.Loss; stated > run.number("loss_percent")/2 {
+			t.Errorf("the tolerance is %v %%, but %v", stated, run)
+		}
+
+		lossy := model.Line{Process: model.Process{Loss: run.number("loss_percent") / 100}}
+		for _, p := range c.Paths() {
+			if last := uint32(len(c.Nodes)); p.From == last || p.To == last {
+				lossy.Paths = append(lossy.Paths, p)
+			}
+		}
+		if link := writes.Assume(c.Cluster, 0, model.Lines{lossy}); len(link.TooBad) == 0 {
+			t.Errorf("the model expects a pause of %v, but %v", link.Pause, run)
+		}
+	}
+
+	if expired < 5 {
+		t.Errorf("only %d runs were compared", expired)
+	}
+}
+
 // TestTimersAgree compares the model and the stated tolerance with the runs of real Corosync.
 func TestTimersAgree(t *testing.T) {
 	tier.Long(t)

@@ -216,7 +216,7 @@ type Effect struct {
 }
 
 // weakWords has words for the names of weak points that programs know, and that people do not understand.
-var weakWords = strings.NewReplacer(lint.CodeDeviceOdd, "a QDevice with an odd number of nodes", tooBadForHA, "a link that is too unreliable for HA")
+var weakWords = strings.NewReplacer(lint.CodeWithdrawn, "the withdrawn settings", lint.CodeDeviceOdd, "a QDevice with an odd number of nodes", tooBadForHA, "a link that is too unreliable for HA")
 
 // Words returns the effect in words.
 func (e Effect) Words() string {

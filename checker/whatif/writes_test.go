@@ -66,7 +66,7 @@ func TestCostOfTheSpareBesideBadLine(t *testing.T) {
 	}
 }
 
-// TestProposalsForHA: a bad spare costs no token, and is a weak point all the same.
+// TestProposalsForHA: a bad spare costs no token, and is a weak point all the same. No setting removes it.
 func TestProposalsForHA(t *testing.T) {
 	const name = "too bad for HA"
 
@@ -82,7 +82,7 @@ func TestProposalsForHA(t *testing.T) {
 
 		weak := slices.ContainsFunc(r.Last().Weak, func(w whatif.WeakPoint) bool { return w.Name == name })
 		fixed := slices.ContainsFunc(r.Proposals, func(p whatif.Proposal) bool { return slices.Contains(p.Cures, name) })
-		if weak != tt.weak || fixed != tt.weak || weak && r.Answer != whatif.Change {
+		if weak != tt.weak || fixed || weak && r.Answer != whatif.Bad {
 			t.Errorf("%+v: %s: %s\n%+v", tt, r.Answer, r.Text, r.Last().Weak)
 		}
 	}

@@ -17,12 +17,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// agentWithoutN3 serves a lossy record of threeNodes, and a report in which n3 has just left.
+// agentWithoutN3 serves a record of slowThreeNodes, and a report in which n3 has just left.
 func agentWithoutN3(t *testing.T) (url string) {
 	t.Helper()
 
-	record := lossyTrace(10*time.Minute, 0.05)
-	record.Config = []byte(threeNodes)
+	record := lossyTrace(10*time.Minute, 0)
+	record.Config = []byte(slowThreeNodes)
 
 	const report = `{"node": {"id": 1, "name": "n1"}, "standing": {"present": {"absent": [3]}},
 		"cluster": {"nodes": [{"id": 1, "name": "n1"}, {"id": 2, "name": "n2"}, {"id": 3, "name": "n3"}]}}`

@@ -27,16 +27,19 @@ func newAdviseCommand(p *process) *cobra.Command {
 		Use:   "advise [trace]",
 		Short: "Find the smallest change to corosync.conf that helps on the measured network",
 		Long: `advise tests settings of corosync.conf (token, token_coefficient, link priorities) in a model
-of Corosync, on a record of the network. It proposes the smallest change that helps: as a diff,
-with the figures before and after, and the steps to apply it. It changes nothing itself. While a
-node is not a member, that node comes first: it could not join again after the change. It also says
-how much packet loss the cluster tolerates. A job that has filled a link gets its bandwidth limit.
+of Corosync, on a record of the network. It proposes the smallest change that helps, as a change
+request: each key with its reason, the risk, the downtime, the steps and the way back. It changes
+nothing itself. While a node is not a member, that node comes first: it could not join again after
+the change. It also says how much packet loss the cluster tolerates. A job that has filled a link
+gets its bandwidth limit. If corosync.conf has the settings that release 0.8 recommended, the answer
+is how to remove them.
 
 The record is a trace file, or comes from this node's agent. For a fault that costs the token,
 advise makes the same search as the agents. If they propose a setting now, it shows that one. If
 a node was fenced in the last three days, and no newer fault needs a change, advise uses the record
 from before that fence.`,
 		Example: `  quorumwatch advise                                   # with the record of this node's agent
+  quorumwatch advise --html > change-request.html
   quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
@@ -63,7 +66,8 @@ from before that fence.`,
 		return from.beforeFence(ctx, q, in, now)
 	})
 	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
-	cmd.MarkFlagsMutuallyExclusive("json", "diff")
+	cmd.Flags().BoolVar(&q.html, "html", false, "print the change request as a page that can be printed, and needs no other file")
+	cmd.MarkFlagsMutuallyExclusive("json", "diff", "html")
 	return cmd
 }
 

@@ -27,7 +27,7 @@ func TestAdviseAfterFence(t *testing.T) {
 		status whatif.Answer
 		says   string
 	}{
-		"last night":       {8 * time.Hour, outage.ResetHappened, threeNodes, whatif.Change, "record from before n3 was fenced"},
+		"last night":       {8 * time.Hour, outage.ResetHappened, threeNodes, whatif.Bad, "record from before n3 was fenced"},
 		"last week":        {7 * 24 * time.Hour, outage.ResetHappened, threeNodes, whatif.Good, ""},
 		"prevented":        {8 * time.Hour, outage.ResetPrevented, threeNodes, whatif.Good, ""},
 		"changed since":    {8 * time.Hour, outage.ResetHappened, strings.Replace(threeNodes, "version: 3", "version: 2", 1), whatif.Good, ""},
@@ -79,7 +79,7 @@ func TestAdviseAcrossReboot(t *testing.T) {
 	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _ = trace.Encode(w, record) }))
 	defer agent.Close()
 
-	if status, out, errs := runCommand(t, "advise", "--agent", agent.URL); status != int(whatif.Change) {
+	if status, out, errs := runCommand(t, "advise", "--agent", agent.URL); status != int(whatif.Bad) {
 		t.Errorf("status %d\n%s%s", status, out, errs)
 	}
 }

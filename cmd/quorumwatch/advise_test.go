@@ -94,10 +94,13 @@ quorum {
 }
 `
 
+// slowThreeNodes has a token timeout with which one failure fences all nodes. advise proposes to remove it.
+var slowThreeNodes = strings.Replace(threeNodes, "totem {", "totem {\n  token: 30000", 1)
+
 // TestAdviseAgent: without a file, the record of the agent is used.
 func TestAdviseAgent(t *testing.T) {
-	tr := lossyTrace(10*time.Minute, 0.05)
-	tr.Config = []byte(threeNodes)
+	tr := lossyTrace(10*time.Minute, 0)
+	tr.Config = []byte(slowThreeNodes)
 	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/api/v1/trace" {
 			http.NotFound(w, r)
@@ -111,7 +114,7 @@ func TestAdviseAgent(t *testing.T) {
 		status         int
 		stdout, stderr string
 	}{
-		{agent.URL + "/", int(whatif.Change), "+    knet_ping_interval: 200", ""},
+		{agent.URL + "/", int(whatif.Change), "-  token: 30000", ""},
 		{agent.URL + "/elsewhere", int(whatif.Unknown), "", "404 Not Found"},
 		{"http://127.0.0.1:1", int(whatif.Unknown), "", "hint: start the agent"},
 		{"http://a b", int(whatif.Unknown), "", "hint: use pve1, pve1:8412"},

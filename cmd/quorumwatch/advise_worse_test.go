@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,41 +14,21 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// TestAdviseOnTwoLossyLinks has a record for which the agents' search prefers the other link, and so loses the token.
+// TestAdviseOnTwoLossyLinks has a record on which preferring the other link loses the token, and a longer token only hides
+// the loss. Neither may be proposed.
 func TestAdviseOnTwoLossyLinks(t *testing.T) {
 	tier.Nightly(t)
 
-	const record = "testdata/two-lossy-links.trace"
-	_, answer, _ := runCommand(t, "advise", record, "--json")
-
-	var r whatif.Report
-	if err := json.Unmarshal([]byte(answer), &r); err != nil || len(r.Proposals) != 1 {
-		t.Fatalf("%v: %+v", err, r.Proposals)
-	}
-
-	p := r.Proposals[0]
-	if strings.Contains(p.Change, "priority") || len(p.Leaves) > 0 || !slices.Contains(p.Cures, "too bad for HA") {
-		t.Errorf("%s cures %v, and leaves %v", p.Change, p.Cures, p.Leaves)
-	}
-
-	_, text, _ := runCommand(t, "advise", record, "--columns", "60")
-	if strings.Count(text, "|| echo STOP\n") != 2 {
-		t.Errorf("the backup or the way back is missing:\n%s", text)
-	}
-	for _, step := range p.Steps {
-		for _, command := range step.Commands {
-			if !strings.Contains(text, "\n       "+command+"\n") {
-				t.Errorf("%s has no line of its own", command)
-			}
-		}
+	if r := answerTo(t, "advise", "testdata/two-lossy-links.trace"); r.Answer != whatif.Bad || len(r.Proposals) > 0 {
+		t.Errorf("%s: %+v", r.Answer, r.Proposals)
 	}
 }
 
 func TestAdviseFitsVersionOfHA(t *testing.T) {
 	tier.Long(t)
 
-	record := lossyTrace(10*time.Minute, 0.01)
-	record.Config = []byte(strings.Replace(threeNodes, "totem {", "totem {\n  token: 30000", 1)) // Only another token needs HA disarmed.
+	record := lossyTrace(10*time.Minute, 0)
+	record.Config = []byte(slowThreeNodes)
 
 	for version, want := range map[string]string{"4.0.7": "systemctl stop pve-ha-lrm", "5.2.0": "ha-manager crm-command disarm-ha freeze"} {
 		r := checker.Report{Schema: 1, At: time.Now(), Proxmox: &checker.ProxmoxView{HAVersion: version}}

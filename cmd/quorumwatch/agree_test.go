@@ -52,7 +52,7 @@ func oneLinkTrace(t *testing.T, conf string, length time.Duration, loss float64)
 	return fileWith(t, b.String())
 }
 
-// TestShortRecord: copies of a record are no evidence, but check still finds a change that helps.
+// TestShortRecord: copies of a record are no evidence, but check still finds the fault.
 func TestShortRecord(t *testing.T) {
 	file := oneLinkTrace(t, checkConf, 10*time.Second, 0.02)
 	r, replay := answerTo(t, "check", "--trace", file), answerTo(t, "replay", file)
@@ -62,8 +62,8 @@ func TestShortRecord(t *testing.T) {
 	if r.Record.Length != replay.Record.Length || r.Last().Expected != nil {
 		t.Errorf("length %v, forecast %v", r.Record.Length, r.Last().Expected)
 	}
-	if !slices.ContainsFunc(r.Proposals, func(p whatif.Proposal) bool { return slices.Contains(p.Cures, "token loss") }) {
-		t.Errorf("no cure: %s", r.Text)
+	if r.Answer != whatif.Bad || !strings.Contains(r.Text, "must be repaired") {
+		t.Errorf("%s: %s", r.Answer, r.Text)
 	}
 }
 
@@ -85,9 +85,9 @@ func TestSameFigures(t *testing.T) {
 
 // TestAdviseTypo: a mistake in the file is reported, and does not hide the advice about the network.
 func TestAdviseTypo(t *testing.T) {
-	for loss, proposals := range map[float64]int{0: 0, 0.01: 1} {
+	for loss, want := range map[float64]whatif.Answer{0: whatif.Change, 0.01: whatif.Bad} {
 		r := answerTo(t, "advise", oneLinkTrace(t, typoConf, 10*time.Minute, loss))
-		if r.Answer != whatif.Change || len(r.Proposals) != proposals || !strings.Contains(strings.Join(r.Reasons, " "), "totem.tokn") {
+		if r.Answer != want || !strings.Contains(strings.Join(r.Reasons, " "), "totem.tokn") {
 			t.Errorf("loss %v: %s: %s %q", loss, r.Answer, r.Text, r.Reasons)
 		}
 	}
@@ -132,7 +132,7 @@ func TestGuestsOfTrace(t *testing.T) {
 	}
 }
 
-// TestProposalHolds: advise finds no weak point in settings that it proposed as a complete fix.
+// TestProposalHolds: in the settings that it has proposed, advise finds only the weak points that it said would be left.
 func TestProposalHolds(t *testing.T) {
 	tier.Long(t)
 
@@ -149,7 +149,8 @@ func TestProposalHolds(t *testing.T) {
 		return r
 	}
 	p := advise("totem.token=15000").Proposals[0]
-	if weak := advise(strings.Fields(strings.ReplaceAll(p.Change, "--set", ""))...).Last().Weak; len(p.Leaves)+len(weak) > 0 {
+	if weak := advise(strings.Fields(strings.ReplaceAll(p.Change, "--set", ""))...).Last().Weak; len(p.Cures) == 0 ||
+		!slices.EqualFunc(weak, p.Leaves, func(w whatif.WeakPoint, name string) bool { return w.Name == name }) {
 		t.Errorf("%s leaves %v, and has %v", p.Change, p.Leaves, weak)
 	}
 }

@@ -21,7 +21,7 @@ import (
 type question struct {
 	*process
 	json, nagios, diff bool // formats other than text
-	yaml, html         bool // only of check
+	yaml, html         bool // yaml only of check, html of check and advise
 	columns            int
 	all                bool // list every case
 
@@ -166,6 +166,8 @@ func (q *question) write(r *whatif.Report) error {
 		return text.JSON(q.out, r)
 	case q.yaml:
 		return writeYAML(q.out, r)
+	case q.html && r.Check == nil:
+		return writeRequestPage(q.out, r)
 	case q.html:
 		return writeAnswerPage(q.out, r, textWidth(q.out, q.columns))
 	case q.nagios:

@@ -82,6 +82,9 @@ func (r *record) input(ctx context.Context, p *process, args []string) (in whati
 		if now.Proxmox != nil && present.Describes(now, in.Cluster.Conf) {
 			in.HAVersion = now.Proxmox.HAVersion
 		}
+		if present.Describes(now, in.Cluster.Conf) {
+			in.Cluster.Unapplied = present.Unapplied(now, in.Cluster.Conf)
+		}
 		if agent != nil && len(r.set) == 0 && bytes.Equal(in.Cluster.Text, agentsFile) {
 			r.asked, r.report = agent, now
 		}

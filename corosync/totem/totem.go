@@ -148,6 +148,10 @@ type LinkTimeouts struct {
 	PongCount         int
 }
 
+// KeepsLossyLink reports whether knet keeps a link up after three lost pings in a row. It then hardly ever leaves a link
+// because of packet loss. With the default timers, one lost ping is enough.
+func (t LinkTimeouts) KeepsLossyLink() bool { return t.PingTimeout > 4*t.EffectiveInterval }
+
 // TolerantRTT returns the round-trip time above which a single lost ping does not take the link down. After a lost
 // ping there is no answer for two intervals less a round trip, and knet waits for its timeout and two round trips
 // (libknet/threads_heartbeat.c). TestSlowPath in corosync/lab confirms it with real daemons.

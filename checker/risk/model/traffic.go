@@ -38,3 +38,11 @@ func (c Cluster) Guests() map[string]int {
 	}
 	return guests
 }
+
+// AllGuests returns the number of running guests in the cluster.
+func (c Cluster) AllGuests() (guests int) {
+	for _, n := range c.Nodes {
+		guests += n.Guests
+	}
+	return guests
+}

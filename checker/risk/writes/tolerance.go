@@ -18,16 +18,21 @@ const MostNodes = 16
 // jitter is the most that the line of Tolerance adds to the delay in each direction.
 const jitter = 70 * time.Millisecond
 
-// losses are the figures that Tolerance can have, besides 0. Those after the first withLargePackets need small packets:
-// otherwise real daemons paused for longer than Cleared while a file of 30 kB was written.
-var losses = []float64{0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.08, 0.10, 0.12, 0.15, 0.20, 0.25}
+// losses are the figures that Tolerance can have, besides 0. Only small packets reach those above a few percent.
+var losses = []float64{0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.08, 0.10, 0.12, 0.15, 0.20}
 
-const withLargePackets = 9
+// assumedGuests stands for the guests of a cluster of which none are known.
+const assumedGuests = 300
 
-// Tolerance returns the loss up to which each link of a cluster counts as sound, when it carries the ring alone. The link
+// Tolerance returns the loss that each link of a cluster may have when it is the only one, even while a node returns. The link
 // loses packets between the sites, or between two halves of the cluster if it has one site. delay returns the usual one of a path.
 func Tolerance(c model.Cluster, delay func(trace.Path) time.Duration) float64 {
-	c = c.WithGuests(nil) // They hardly change the result. Without them, a file and a running cluster have the same figure.
+	c.Nodes = slices.Clone(c.Nodes)
+	if c.AllGuests() == 0 {
+		for k := range c.Nodes {
+			c.Nodes[k].Guests = assumedGuests / len(c.Nodes)
+		}
+	}
 	if !slices.ContainsFunc(c.Nodes, func(n model.Node) bool { return n.Site != c.Nodes[0].Site }) {
 		for k := range c.Nodes {
 			c.Nodes[k].Site = strconv.Itoa(2 * k / len(c.Nodes))
@@ -35,9 +40,12 @@ func Tolerance(c model.Cluster, delay func(trace.Path) time.Duration) float64 {
 	}
 
 	lines := linesBetweenSites(c, delay)
-	borne, judged := losses, map[totem.LinkTimeouts]bool{}
-	if !c.SmallPackets {
-		borne = losses[:withLargePackets]
+	rotation := rotationOver(c, lines)
+
+	stalls := func(k int) bool { return syncBurst(c).stall(c, losses[k], rotation) >= Cleared }
+	borne, judged := losses[:sort.Search(len(losses), stalls)], map[totem.LinkTimeouts]bool{}
+	if len(borne) == 0 {
+		return 0
 	}
 
 	for _, link := range c.Links {
@@ -77,6 +85,20 @@ func linesBetweenSites(c model.Cluster, delay func(trace.Path) time.Duration) (l
 	}
 
 	return lines
+}
+
+// rotationOver returns the time of the token around a ring whose sites these lines connect.
+func rotationOver(c model.Cluster, lines model.Lines) (rotation time.Duration) {
+	for k, from := range c.Nodes {
+		to := c.Nodes[(k+1)%len(c.Nodes)]
+		hop := func(line model.Line) bool { return line.Paths[0].From == from.ID && line.Paths[0].To == to.ID }
+
+		if at := slices.IndexFunc(lines, hop); at >= 0 {
+			rotation += lines[at].Process.Delay.Usual
+		}
+	}
+
+	return rotation
 }
 
 // pauses reports whether most runs have a pause of Cleared or more, if all lines have a loss. Just below the Border, one

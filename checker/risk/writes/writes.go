@@ -111,11 +111,12 @@ func runsFor(c model.Cluster) int {
 }
 
 // beyondModel reports whether a loss is too high for a cluster, whatever the model says. Its ring lacks the large packets
-// of real daemons, which arrive only if all their fragments do. With small packets, more loss was not measured.
+// of real daemons. Those of many guests stall the ring at little loss, and any write of some kilobytes does so above
+// withLarge. With small packets, more loss than withSmall was not measured.
 func beyondModel(c model.Cluster, loss float64) bool {
 	const withLarge, withSmall = 0.18, 0.33
 
-	return loss > withSmall || loss > withLarge && !c.SmallPackets
+	return loss > withSmall || loss > withLarge && !c.SmallPackets || statusBurst(c).stall(c, loss, 0) >= Border
 }
 
 // longestPause follows one write after the other, until a pause is long enough. A write needs all nodes in service, and a

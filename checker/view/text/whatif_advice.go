@@ -3,7 +3,6 @@ package text
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
@@ -61,26 +60,63 @@ func (a *answerWriter) proposals() {
 		a.Line("\nWHAT HELPS")
 	}
 	for _, p := range a.Proposals {
-		a.Wrap("  ", 2, strings.TrimPrefix(p.Change+": "+p.Text, ": "))
+		a.Wrap("  ", 2, a.title(p))
 		a.Wrap("    ", 4, p.Effect.Words())
 		if p.Caution != "" {
 			a.Wrap("    ", 4, p.Caution)
 		}
-		if a.isPlan() || len(a.Absent) > 0 {
-			continue // plan shows the effect of a change, advise how to make it
+		if a.showsSteps() {
+			a.procedure(p)
 		}
-		a.procedure(p.Diff, p.Steps)
 	}
 }
 
-// procedure writes a change of corosync.conf, and the steps that apply it.
-func (a *answerWriter) procedure(diff string, steps []manual.Step) {
-	if diff != "" {
-		a.Line("")
+// title names a proposal. A change request lists its keys itself.
+func (a *answerWriter) title(p whatif.Proposal) string {
+	if p.Change == "" || p.Request != nil && a.showsSteps() {
+		return p.Text
 	}
-	a.diff(diff)
-	if len(steps) > 0 {
+	return p.Change + ": " + p.Text
+}
+
+// showsSteps reports whether the answer says how to make a change. plan only shows its effect.
+func (a *answerWriter) showsSteps() bool { return !a.isPlan() && len(a.Absent) == 0 }
+
+// procedure writes a change of corosync.conf, and the steps that apply it.
+func (a *answerWriter) procedure(p whatif.Proposal) {
+	q := p.Request
+	if q == nil {
+		a.steps("STEPS", p.Steps)
+		return
+	}
+
+	if len(q.Keys) > 0 {
+		a.Line("\nCHANGES IN corosync.conf")
+	}
+	for _, k := range q.Keys {
+		a.Wrap("  ", 2, fmt.Sprintf("%s: now %s, then %s", k.Key, k.OldText(), k.NewText()))
+		a.Wrap("    ", 4, k.Reason)
+	}
+	if p.Diff != "" {
 		a.Line("")
+		a.diff(p.Diff)
+	}
+
+	a.Line("\nRISK")
+	for _, risk := range q.Risks {
+		a.Wrap("  -", 4, risk)
+	}
+	a.Line("\nDOWNTIME")
+	a.Wrap("  ", 2, q.Downtime)
+
+	a.steps("STEPS", p.Steps)
+	a.steps("HOW TO VERIFY", q.Verify)
+	a.steps("THE WAY BACK, only if the change has to be undone", q.WayBack)
+}
+
+func (a *answerWriter) steps(heading string, steps []manual.Step) {
+	if len(steps) > 0 {
+		a.Line("\n%s", heading)
 	}
 	for i, step := range steps {
 		a.Wrap(fmt.Sprintf("%3d.", i+1), 5, step.Text)

@@ -16,6 +16,11 @@ func startFromDaemon(in *whatif.Input, status *corosync.Status, cautious bool) e
 		keepOnlySeen(p, &in.Cluster, status)
 	}
 
+	if conf := in.Cluster.Conf; status.Runtime.Values["totem.config_version"] == conf.Values["totem.config_version"] {
+		drift := corosync.Drift(conf, status.Runtime.Values)
+		in.Cluster.Unapplied.Differs = in.Cluster.Unapplied.Differs || len(drift) > 0 || corosync.NeedsRestart(conf, drift, status.SRP)
+	}
+
 	in.Cluster.Present = p
 	in.Observer = "this node's Corosync, which knows only its own links"
 

@@ -49,7 +49,7 @@ var (
 func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
 	in.Cluster = c
 	if r := e.Report; r != nil {
-		in.Armed = armedOf(r)
+		in.Armed, in.Cluster.Unapplied = armedOf(r), Unapplied(r, c.Conf)
 		if r.Standing != nil {
 			in.Cluster.Ceph = r.Standing.Ceph
 		}

@@ -39,6 +39,23 @@ func Members(r *checker.Report) (members []corosync.Member) {
 	return members
 }
 
+// Unapplied returns what the daemons of an agent's cluster do not run of a corosync.conf. Another version of the file is a
+// what-if question, to which that does not matter.
+func Unapplied(r *checker.Report, conf *corosync.Config) (u whatif.Unapplied) {
+	if r.Cluster.ConfigVersion != conf.Version {
+		return u
+	}
+
+	for _, n := range r.Cluster.Nodes {
+		if n.NeedsRestart {
+			u.Restart = append(u.Restart, n.Name)
+		}
+	}
+	u.Differs = len(u.Restart) > 0 || slices.ContainsFunc(r.Findings, func(f checker.Finding) bool { return checker.RunsOtherSettings(f.Code) })
+
+	return u
+}
+
 // RoundTrips returns the median round trip of each line that an agent has measured, in the form of --rtt.
 func RoundTrips(c *whatif.Cluster, r *checker.Report) (texts []string) {
 	lines := map[string][]time.Duration{}

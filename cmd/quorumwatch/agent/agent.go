@@ -203,7 +203,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 	a.startSimulation("lines", ring.lossAnalyzer.run)
 	a.startSimulation("writes", ring.writes.run)
 	if !c.SkipTolerance {
-		ring.tolerance = &tolerance{plans: a.planner.Latest, reports: a.reports, traces: a.traces}
+		ring.tolerance = &tolerance{cluster: ring.margin.Model, plans: a.planner.Latest, reports: a.reports, traces: a.traces}
 		a.startSimulation("tolerance", ring.tolerance.run)
 	}
 	a.startSimulation("expectations", ring.expectations.run)

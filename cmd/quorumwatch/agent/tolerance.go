@@ -8,17 +8,18 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
-	"github.com/quorumwatch/quorumwatch/checker/topology"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 )
 
-// tolerance finds how bad a line the cluster stands. That takes about a second, so it is a task of its own, which runs
-// only when corosync.conf or the sites have changed, and once a day for the round trips.
+// tolerance finds how much packet loss the cluster tolerates. That takes about a second, so it is a task of its own, which
+// runs only when corosync.conf, the sites or the number of guests have changed, and once a day for the latencies.
 type tolerance struct {
 	plans   func() *plan
 	reports *latestReport
 	traces  *traces
+	cluster func() *model.Cluster
 	newest  atomic.Pointer[foundTolerance]
 }
 
@@ -26,15 +27,17 @@ type tolerance struct {
 type foundTolerance struct {
 	*checker.Tolerance // It is nil if the model does not apply.
 
-	at    time.Time
-	file  uint32
-	sites map[string]string
+	at     time.Time
+	file   uint32
+	sites  map[string]string
+	guests int
 }
 
 const (
-	toleranceAfter = 10 * time.Second // The record has the round trips by then.
-	toleranceLook  = 2 * time.Second
-	toleranceHolds = 24 * time.Hour
+	toleranceAfter  = 10 * time.Second // The record has the round trips by then.
+	toleranceLook   = 2 * time.Second
+	toleranceHolds  = 24 * time.Hour
+	toleranceGuests = 25 // So many more or fewer guests may change the figure.
 )
 
 // of returns the tolerance of a cluster whose members all run its corosync.conf, or nil. t may be nil.
@@ -43,9 +46,7 @@ func (t *tolerance) of(m *merged) *checker.Tolerance {
 		return nil
 	}
 
-	differs := func(f checker.Finding) bool {
-		return f.Code == topology.RuntimeDrift || f.Code == topology.ConfigVersion || f.Code == topology.TokenDiffers
-	}
+	differs := func(f checker.Finding) bool { return checker.RunsOtherSettings(f.Code) }
 	runsFile := m.status.Runtime.Known && !m.cluster.Relief.Active() && !slices.ContainsFunc(m.disagree, differs)
 
 	if found := valueOf(&t.newest); runsFile && found.file == fileOf(m.plan) {
@@ -56,14 +57,15 @@ func (t *tolerance) of(m *merged) *checker.Tolerance {
 
 func (t *tolerance) run(ctx context.Context, liveness *liveness) error {
 	for wait := toleranceAfter; liveness.pause(ctx, wait); wait = toleranceLook {
-		p, rep, last := t.plans(), t.reports.Latest(), valueOf(&t.newest)
-		if p == nil || rep == nil || !hasRoundTrips(rep) {
+		p, rep, running, last := t.plans(), t.reports.Latest(), t.cluster(), valueOf(&t.newest)
+		if p == nil || rep == nil || running == nil || !hasRoundTrips(rep) {
 			continue
 		}
 
 		sites := present.Sites(rep)
-		if last.file != fileOf(p) || !maps.Equal(last.sites, sites) || time.Since(last.at) >= toleranceHolds {
-			t.find(ctx, p, sites)
+		otherGuests := max(running.AllGuests()-last.guests, last.guests-running.AllGuests()) >= toleranceGuests
+		if last.file != fileOf(p) || !maps.Equal(last.sites, sites) || otherGuests || time.Since(last.at) >= toleranceHolds {
+			t.find(ctx, p, sites, running)
 		}
 	}
 
@@ -79,14 +81,15 @@ func hasRoundTrips(rep *checker.Report) bool {
 	})
 }
 
-func (t *tolerance) find(ctx context.Context, p *plan, sites map[string]string) {
+func (t *tolerance) find(ctx context.Context, p *plan, sites map[string]string, running *model.Cluster) {
 	record := t.traces.Snapshot(ctx)
 	if record == nil {
 		return
 	}
 
-	found := &foundTolerance{at: time.Now(), file: fileOf(p), sites: sites}
+	found := &foundTolerance{at: time.Now(), file: fileOf(p), sites: sites, guests: running.AllGuests()}
 	if c, err := whatif.ReadCluster("corosync.conf", p.text, sites, record.Libknet); err == nil {
+		c.Cluster = c.WithGuests(running.Guests())
 		found.Tolerance, _ = whatif.Tolerates(c, record, ctx.Err) // After an error it stays unknown.
 	}
 
