@@ -121,6 +121,9 @@ func (c *Cluster) daemonPath() sim.Path {
 	return func(from, to uint32, link int, at time.Time) (time.Duration, bool) {
 		l := c.Path(c.Node(from), c.Node(to), link, at.Sub(c.Start)).ForFlow(corosync.DefaultPort, corosync.DefaultPort)
 		arrives := random.Float64() >= l.Loss && !l.Down
+		if filter := c.Node(to).filter.Load(); arrives && filter != nil {
+			arrives = (*filter)(from, link, at)
+		}
 		return l.Delay + time.Duration(random.Float64()*float64(l.Jitter+MinJitter)), arrives
 	}
 }

@@ -35,6 +35,7 @@ type Node struct {
 	addrs   map[int]netip.Addr // by link
 	daemon  *stallingDaemon
 	gate    gate
+	filter  atomic.Pointer[Filter]
 
 	agent   atomic.Pointer[agent.Agent]
 	stop    context.CancelFunc
@@ -171,3 +172,9 @@ func (n *Node) connectDevice(c *sim.Cluster) {
 	path.Down = path.Down || !n.HasPower()
 	c.SetDevicePath(n.ID, path)
 }
+
+// A Filter is a firewall for the packets of Corosync that arrive at a node. It reports whether one passes.
+type Filter func(from uint32, link int, at time.Time) bool
+
+// SetFilter replaces the firewall of the node, which the probes do not notice.
+func (n *Node) SetFilter(f Filter) { n.filter.Store(&f) }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -23,6 +24,17 @@ type Cluster struct {
 
 	// Heuristics says that the nodes run heuristics for the device.
 	Heuristics bool
+
+	// Tuning changes the settings that pvecm writes.
+	Tuning Tuning
+}
+
+// Tuning is a change of the section totem. The zero value leaves the defaults.
+type Tuning struct {
+	LinkMode string
+
+	// TotemKeys and LinkKeys are further lines of that section, and of each interface in it. Each ends with a newline.
+	TotemKeys, LinkKeys string
 }
 
 // Device is a quorum device at a place of its own.
@@ -115,10 +127,10 @@ func (c Cluster) String() string {
 // Conf returns the cluster's corosync.conf, as pvecm would write it.
 func (c Cluster) Conf() string {
 	var b strings.Builder
-	b.WriteString("totem {\n  version: 2\n  cluster_name: scenario\n  config_version: 7\n  link_mode: passive\n")
-	fmt.Fprintf(&b, "  token_coefficient: %d\n", proxmox.TokenCoefficient.Milliseconds())
+	fmt.Fprintf(&b, "totem {\n  version: 2\n  cluster_name: scenario\n  config_version: 7\n  link_mode: %s\n", cmp.Or(c.Tuning.LinkMode, "passive"))
+	fmt.Fprintf(&b, "  token_coefficient: %d\n%s", proxmox.TokenCoefficient.Milliseconds(), c.Tuning.TotemKeys)
 	for link := range c.Links {
-		fmt.Fprintf(&b, "  interface {\n    linknumber: %d\n  }\n", link)
+		fmt.Fprintf(&b, "  interface {\n    linknumber: %d\n%s  }\n", link, c.Tuning.LinkKeys)
 	}
 
 	b.WriteString("}\nnodelist {\n")
