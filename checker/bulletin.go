@@ -136,7 +136,7 @@ var BulletinCauses = []proxmox.FenceCause{
 	proxmox.FenceUnrenewed, proxmox.FenceNoQuorum, proxmox.FenceCorosyncStopped, proxmox.FenceCorosyncHung,
 	proxmox.FencePmxcfsStopped, proxmox.FencePmxcfsHung, proxmox.FenceRing, proxmox.FenceLRMBlocked,
 	proxmox.FenceCRMBlocked, proxmox.FenceKilled, proxmox.FenceRepaired, proxmox.FenceDiskFull, proxmox.FenceDiskFrozen,
-	proxmox.FenceDiskFailed,
+	proxmox.FenceDiskFailed, proxmox.FenceJoin,
 }
 
 // PortFaultKinds are the kinds by their number in a bulletin. New ones are appended.

@@ -13,7 +13,7 @@ const (
 	DiagnosisUnsettled    Diagnosis = "unsettled"      // some nodes reach each other only through others
 	DiagnosisSplit        Diagnosis = "split"          // a cut has divided the cluster, and Corosync has decided about this side
 	DiagnosisCutComing    Diagnosis = "cut-coming"     // it has not decided yet
-	DiagnosisHALink       Diagnosis = "ha-link"        // the last link is too bad for HA
+	DiagnosisHALink       Diagnosis = "ha-link"        // the link that carries Corosync's traffic is too bad for HA
 	DiagnosisCountdown    Diagnosis = "countdown"      // another node is about to reset, without a cut
 	DiagnosisNoQuorum     Diagnosis = "no-quorum"      // this node has no quorum, without a cut
 	DiagnosisForming      Diagnosis = "forming"        // the ring has lost its token

@@ -29,8 +29,12 @@ var fenceCauses = map[proxmox.FenceCause]fenceWords{
 		remedy: incident.Instruction{Action: incident.ActionRestoreQuorum, Avoid: incident.AvoidForcedQuorum},
 	},
 	proxmox.FenceRing: {
-		present: "the ring does not settle, which blocks its writes to /etc/pve", Past: "the ring did not settle, which blocked its writes to /etc/pve",
+		present: "Corosync stalls, which blocks its writes to /etc/pve", Past: "Corosync stalled, which blocked its writes to /etc/pve",
 		remedy: incident.Instruction{Action: incident.ActionRestoreRing, Avoid: incident.AvoidKillingHA},
+	},
+	proxmox.FenceJoin: {
+		present: "its writes to /etc/pve are blocked while a node joins the cluster", Past: "its writes to /etc/pve were blocked while a node joined the cluster",
+		Fault: incident.Watchdog, remedy: incident.Instruction{Action: incident.ActionAwaitJoin, Avoid: incident.AvoidKillingHA},
 	},
 	proxmox.FenceCorosyncStopped: {
 		present: "its Corosync is not running", Past: "its Corosync was not running", Fault: incident.Corosync,
@@ -109,7 +113,14 @@ func (n HANode) Countdown() string {
 }
 
 // Fence says when a node whose countdown runs will be fenced.
-func (n HANode) Fence() Statement { return Fence(Subject{Name: n.Name}, n.Reset, n.Repairable()) }
+func (n HANode) Fence() Statement {
+	fence := Fence(Subject{Name: n.Name}, n.Reset, n.Repairable())
+	if n.Cause == proxmox.FenceJoin && !n.Doomed() && !n.Overdue() { // The transfer of the database may end in time.
+		fence.Hedge = Possibly
+	}
+
+	return fence
+}
 
 // Instruction says what prevents the reset of a node whose countdown runs, and how much time is left for it.
 func (n HANode) Instruction() string {

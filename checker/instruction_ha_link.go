@@ -31,6 +31,25 @@ func (in InstructionWords) onLastLink() (w Wording) {
 	return in.withPort(w.then("at once, repair %s", bad))
 }
 
+// onBackupLink words the move of Corosync's traffic to a backup link, and the way back.
+func (in InstructionWords) onBackupLink() Wording {
+	d := in.Diversion
+	if in.Action != incident.ActionUseBackupLink || d == nil {
+		return Wording{}
+	}
+
+	nodes := ListAllNodes(d.Nodes)
+	if len(d.Nodes) > 1 {
+		nodes = "each of " + nodes
+	}
+
+	w := step("move Corosync's traffic to link %d at once. On %s, run", d.To, nodes).run(d.Command).
+		help("This firewall rule blocks only Corosync's port on link %d, and only while link %d works", in.Target.Link, d.To)
+	w.last().long = true
+
+	return in.withPort(w.then("repair %s", PathsText(in.Target))).then("after the repair, remove the firewall rule on %s", nodes).run(d.Undo)
+}
+
 // withDisarm adds the step that protects the nodes while another link carries the ring.
 func (in InstructionWords) withDisarm(w Wording) Wording {
 	if !in.Disarm {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -26,7 +27,7 @@ func (in InstructionWords) wording() Wording {
 	if w := in.onPaths(); w.Steps != nil {
 		return in.withDisarm(in.withMitigation(in.withDeadLinks(in.orFenced(in.withPort(w))))).mind("%s", in.running()).mind("%s", in.orPower()).mind("%s", in.caution())
 	}
-	for _, words := range []func() Wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onLastLink, in.onHardware, in.onProtection} {
+	for _, words := range []func() Wording{in.onNodes, in.onCountdown, in.onDevice, in.onHA, in.onLastLink, in.onBackupLink, in.onHardware, in.onProtection} {
 		if w := words(); w.Steps != nil {
 			return w.mind("%s", in.caution())
 		}
@@ -75,8 +76,11 @@ func (in InstructionWords) onPaths() Wording {
 	case incident.ActionRepairOtherLinks:
 		return step("repair %s", in.deadLinks()).mind("Do not work on link %d until then: it is the last one", paths.Link)
 	case incident.ActionRemoveFilter:
-		return step("look for a firewall or a filter that drops Corosync's packets on %s", paths).
-			help("`corosync-cfgtool -n` shows Corosync's links")
+		w := step("look for a firewall or a filter that drops Corosync's packets on %s", paths).help("`corosync-cfgtool -n` shows Corosync's links")
+		if paths.Link == incident.AllLinks {
+			return w
+		}
+		return w.help("If you have moved its traffic to a backup link, undo that with `%s`", corosync.EndDiversion(paths.Link))
 	case incident.ActionStopLoss:
 		return step("find the port that drops packets on %s", paths).
 			help("Check `ip -s link` at both ends, then the switches or the provider")
@@ -265,6 +269,8 @@ func (in InstructionWords) onCountdown() Wording {
 		return step("it is most likely too late to prevent the fence")
 	case incident.ActionWait:
 		return step("wait: the LRM of %s tries again every 5 s", node)
+	case incident.ActionAwaitJoin:
+		return in.awaitJoin()
 	case incident.ActionRestoreQuorum:
 		return in.inTime(step("reconnect %s to the other nodes", node).then("start any nodes that are off"))
 	case incident.ActionRestoreRing:
@@ -272,6 +278,18 @@ func (in InstructionWords) onCountdown() Wording {
 	}
 
 	return Wording{}
+}
+
+// awaitJoin words the wait for the transfer of the database. No action is known that ends it in time.
+func (in InstructionWords) awaitJoin() Wording {
+	joined := "a node has joined"
+	if len(in.Joined) > 0 {
+		joined = ListNodes(in.Joined) + format.Plural(len(in.Joined), " has joined", " have joined")
+	}
+
+	return step("do not restart any service: %s, and pmxcfs is probably still transferring its database", joined).
+		help("`journalctl -u pve-cluster` on %s shows the synchronization", Names(in.Target.Nodes)).
+		mind("No action is known to help. The watchdog will be renewed if the transfer ends in time")
 }
 
 // inTime adds the deadline to what prevents a fence.

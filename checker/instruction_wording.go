@@ -26,6 +26,22 @@ type Step struct {
 
 	// Help has sentences that a short view leaves out. Their commands are between backquotes.
 	Help []string
+
+	// long says that Command has IP addresses and is too long to type. Text then ends in "run".
+	long bool
+}
+
+// WithoutLongCommands returns the wording for a reader who must not get IP addresses, or cannot copy a long line. It refers to
+// `quorumwatch status` in place of such a command.
+func (w Wording) WithoutLongCommands() Wording {
+	w.Steps = slices.Clone(w.Steps)
+	for k := range w.Steps {
+		if s := &w.Steps[k]; s.long {
+			s.Text, s.Command, s.long = s.Text+" the command that this prints", "quorumwatch status", false
+		}
+	}
+
+	return w
 }
 
 // WordingOf words an instruction. Advice is the only step if the action is not known here, as that of a finding.

@@ -1,6 +1,9 @@
 package proxmox
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // FenceCause is the reason why a node's watchdog is not renewed.
 type FenceCause string
@@ -12,7 +15,8 @@ const (
 	FenceCorosyncHung    FenceCause = "corosync-hung"    // its Corosync does not answer, and the others have lost it
 	FencePmxcfsStopped   FenceCause = "pmxcfs-stopped"   // pve-cluster does not run
 	FencePmxcfsHung      FenceCause = "pmxcfs-hung"      // /etc/pve does not answer
-	FenceRing            FenceCause = "ring"             // the ring does not form, which blocks all writes to /etc/pve
+	FenceRing            FenceCause = "ring"             // the ring does not form or delivers nothing, which blocks all writes to /etc/pve
+	FenceJoin            FenceCause = "join"             // pmxcfs is probably sending its database to a new member, and takes no write meanwhile
 	FenceLRMBlocked      FenceCause = "lrm-blocked"      // pve-ha-lrm does not renew, although nothing else has failed
 	FenceCRMBlocked      FenceCause = "crm-blocked"      // pve-ha-crm is the manager, and neither renews nor releases
 	FenceKilled          FenceCause = "ha-killed"        // an HA daemon ended without closing its watchdog
@@ -31,7 +35,7 @@ func (c FenceCause) OfPmxcfs() bool {
 
 // WaitsForRing reports whether a ring that lets no write finish looks like this cause.
 func (c FenceCause) WaitsForRing() bool {
-	return c == FenceRing || c == FenceRepaired || c == FenceUnrenewed || c == FencePmxcfsHung || c == FenceLRMBlocked || c == FenceCRMBlocked
+	return slices.Contains([]FenceCause{FenceRing, FenceJoin, FenceRepaired, FenceUnrenewed, FencePmxcfsHung, FenceLRMBlocked, FenceCRMBlocked}, c)
 }
 
 // cause returns why the LRM does not renew, given that it does not.

@@ -145,6 +145,10 @@ func (d *draft) add(l Line, layout string, args []any) {
 
 // todo adds the steps, each command on its own line, and their cautions.
 func (d *draft) todo(w checker.Wording) {
+	if !d.full {
+		w = w.WithoutLongCommands()
+	}
+
 	for _, step := range w.Sentences() {
 		d.lines = append(d.lines, Line{Text: oneLine(step.Text)})
 		if step.Command != "" {

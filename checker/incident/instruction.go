@@ -48,6 +48,12 @@ type Instruction struct {
 	// Queue is the queue that ActionLimitTraffic empties, or the first step of ActionRelieveRing, if it is known.
 	Queue Queue `json:"queue,omitzero"`
 
+	// Diversion has the commands of ActionUseBackupLink.
+	Diversion *Diversion `json:"diversion,omitempty"`
+
+	// Joined are the new members of ActionAwaitJoin, if the reporting node has seen them join.
+	Joined []model.NodeRef `json:"joined,omitempty"`
+
 	// Cure is a setting with which Corosync tolerates the fault until the action has ended it.
 	Cure *Mitigation `json:"cure,omitempty"`
 
@@ -73,6 +79,16 @@ type Instruction struct {
 
 	// Deadline is the time from the Report until the action comes too late for one of them. It is nil if that is unknown.
 	Deadline *format.Seconds `json:"deadline,omitempty"`
+}
+
+// Diversion moves Corosync's traffic from the link of a Target to a backup link, as corosync.Diversion describes.
+type Diversion struct {
+	Nodes []model.NodeRef `json:"nodes"` // Both commands run on each of them.
+	To    int             `json:"to"`    // the backup link
+
+	// Command and Undo are lines for a root shell.
+	Command string `json:"command"`
+	Undo    string `json:"undo"`
 }
 
 // LinkPort is where a link begins on a node.
@@ -119,6 +135,7 @@ const (
 	ActionLimitTraffic     Action = "limit-traffic"      // stop what fills them
 	ActionAlignMTU         Action = "align-mtu"          // set one MTU on all hops
 	ActionRemoveBondMember Action = "remove-bond-member" // take the faulty member out
+	ActionUseBackupLink    Action = "use-backup-link"    // they are too bad for HA: move Corosync's traffic off them, and then repair them
 )
 
 // The actions on nodes.
@@ -143,6 +160,7 @@ const (
 	ActionContinueCRM     Action = "continue-crm"
 	ActionRepairServices  Action = "repair-services" // the command shows which has failed
 	ActionWait            Action = "wait"            // the watchdog is about to be renewed
+	ActionAwaitJoin       Action = "await-join"      // pmxcfs is probably sending its database to a new member
 	ActionExpectReset     Action = "expect-reset"    // it is most likely too late
 	ActionAcceptReset     Action = "accept-reset"    // it is too late
 )

@@ -20,7 +20,7 @@ const (
 	KindHARecovery   Kind = "ha-recovery"
 	KindHAError      Kind = "ha-error"
 
-	KindHALink Kind = "ha-link" // the last link is too bad for HA
+	KindHALink Kind = "ha-link" // the link that carries Corosync's traffic is too bad for HA
 
 	KindHADisarmed Kind = "ha-disarmed" // HA has stayed disarmed
 	KindAgentAway  Kind = "agent-away"  // the agent of a member has stayed away

@@ -90,5 +90,5 @@ func Pressing(in Instruction) bool {
 
 // AsksForWork reports whether an instruction is pressing, and asks for more than to wait.
 func AsksForWork(in Instruction) bool {
-	return Pressing(in) && !slices.Contains([]Action{ActionAwaitRing, ActionAwaitHA, ActionWait, ActionWatch}, in.Action)
+	return Pressing(in) && !slices.Contains([]Action{ActionAwaitRing, ActionAwaitHA, ActionAwaitJoin, ActionWait, ActionWatch}, in.Action)
 }

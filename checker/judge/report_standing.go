@@ -104,7 +104,7 @@ func (s *situation) forGuests(asked incident.Instruction) incident.Instruction {
 
 // forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
 func (s *situation) forCountdown(incident.Instruction) incident.Instruction {
-	ofCut := facts.CutExplains(s.counting) && !describe.LastLinkExplains(s.Facts, s.counting)
+	ofCut := facts.CutExplains(s.counting) && !describe.BadLinkExplains(s.Facts, s.counting)
 	if ofCut && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
 		return s.dividing.Instruction
 	}

@@ -57,7 +57,7 @@ var diagnoses = []diagnosis{
 	{
 		name: checker.DiagnosisHALink, state: checker.NotSafe, ground: checker.ReasonHALink,
 		holds: func(s *situation) bool {
-			return s.Danger.Has(outage.BadLastLink) && s.counting == nil && !hasSides(s.Facts) && !s.inquorate()
+			return s.Danger.Has(outage.BadLink) && s.counting == nil && !hasSides(s.Facts) && !s.inquorate()
 		},
 		says:  (*situation).lastLinkHeadline,
 		about: ofKind(incident.KindHALink),

@@ -24,7 +24,7 @@ func (s *situation) countdownHeadline() facts.Headline {
 }
 
 func (s *situation) lastLinkHeadline() facts.Headline {
-	a := describe.LastLinkCondition(s.Facts, s.report.Incidents).Account
+	a := describe.BadLinkCondition(s.Facts, s.report.Incidents).Account
 
 	return facts.HeadlineOf("%s: %s", a.Effects[0].Text, a.Fault.Text)
 }

@@ -58,7 +58,7 @@ func withPossibleFence(f *facts.Facts, ring []checker.NodeRef, clauses []format.
 	}
 
 	inRing := func(p incident.Path) bool { return slices.Contains(ids, p.A) && slices.Contains(ids, p.B) }
-	if len(armed) == 0 || !slices.ContainsFunc(f.Writes.Last, inRing) {
+	if len(armed) == 0 || !slices.ContainsFunc(f.Writes.Endangering(), inRing) {
 		return clauses
 	}
 

@@ -212,7 +212,7 @@ func (s *situation) onlyWaits() bool {
 	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
 		return false
 	}
-	if s.unsafe == "" || s.Danger.Has(outage.BadLastLink) {
+	if s.unsafe == "" || s.Danger.Has(outage.BadLink) {
 		return false
 	}
 	if s.Danger.Repaired {

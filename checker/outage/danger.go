@@ -29,6 +29,9 @@ type Danger struct {
 	// FaultyLastLink says that two nodes depend on a path that loses or delays packets.
 	FaultyLastLink bool
 
+	// HasBackup says that the threat BadLink would end if Corosync used a backup link.
+	HasBackup bool
+
 	// Rebooting is true while nodes that such a path has fenced have yet to join again.
 	Rebooting bool
 }
@@ -52,13 +55,13 @@ type ThreatKind uint8
 
 // The kinds of threats.
 const (
-	CutOff      ThreatKind = iota + 1 // members are about to leave the ring
-	Stuck                             // the ring does not form again
-	Lost                              // the ring has lost a member
-	NoQuorum                          // this node has lost its quorum, and no shutdown explains that
-	Forced                            // this node has quorum only because somebody has lowered the expected votes
-	Countdown                         // the watchdog of a node counts down
-	BadLastLink                       // HA depends on a link that is too bad for it
+	CutOff    ThreatKind = iota + 1 // members are about to leave the ring
+	Stuck                           // the ring does not form again
+	Lost                            // the ring has lost a member
+	NoQuorum                        // this node has lost its quorum, and no shutdown explains that
+	Forced                          // this node has quorum only because somebody has lowered the expected votes
+	Countdown                       // the watchdog of a node counts down
+	BadLink                         // HA depends on a link that is too bad for it
 )
 
 // Has reports whether there is a threat of a kind.

@@ -36,6 +36,9 @@ type history struct {
 
 	toldLastLink, toldUnstable bool
 
+	// toldBackup says that the news about a link that is too bad for HA has recommended the backup link.
+	toldBackup bool
+
 	// guessed says that Corosync had not decided about this side at the time of the last news.
 	guessed bool
 
@@ -92,7 +95,7 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	}
 
 	// A ring that forms again and again has a new threat and a new result all the time.
-	badLink, fences := d.FaultyLastLink || d.Has(BadLastLink), o.fencing || d.Rebooting
+	badLink, fences := d.FaultyLastLink || d.Has(BadLink), o.fencing || d.Rebooting
 	onLastLink := o.toldLastLink && (badLink || fences)
 	recurring := unstable || onLastLink || in.Cause.Stalls || in.Cause.BadLine
 	restless := recurring || len(o.recent) >= policy.MaxMessages
@@ -105,8 +108,13 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 		if first || forced.Since.After(o.told) && hasResult && !in.Starting {
 			o.enter(in, PhaseSplit, at, Detail{Lasting: true, Result: true})
 		}
-	case d.Has(BadLastLink) && !o.toldLastLink:
+	case d.Has(BadLink) && !o.toldLastLink:
 		o.enter(in, PhaseLastLink, at, Detail{})
+		o.toldBackup = d.HasBackup
+	case d.Has(BadLink) && o.toldBackup != d.HasBackup && !in.Starting && len(o.recent) < policy.MaxMessages:
+		// The backup link has failed or returned, so the action in the last page no longer ends the danger.
+		o.enter(in, PhaseLastLink, at, Detail{Lasting: true})
+		o.toldBackup = d.HasBackup
 	case unstable && !o.toldUnstable && !o.toldLastLink && (first || o.Phase < PhaseUnstable):
 		o.enter(in, PhaseUnstable, at, Detail{})
 	case first && d.Decided && (!in.Toll.Result.At.Before(in.Now) || at.Before(in.Now)):

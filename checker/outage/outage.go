@@ -150,7 +150,7 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	alarms = alarms.Step(in.Now, o.raised)
 
 	if in.Starting && in.Cause.LastLink && o.Phase.Bad() { // The last run has told it.
-		o.toldLastLink = true
+		o.toldLastLink, o.toldBackup = true, d.HasBackup
 	}
 	o.followFences(&in)
 	if threatened {

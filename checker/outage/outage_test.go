@@ -68,7 +68,7 @@ func (c course) input(second int, toll *Toll) Input {
 			d.Threats = append(d.Threats, s.Threat)
 		}
 	}
-	d.Settled, d.FaultyLastLink = !d.Has(CutOff) && !d.Has(NoQuorum), d.Has(BadLastLink)
+	d.Settled, d.FaultyLastLink = !d.Has(CutOff) && !d.Has(NoQuorum), d.Has(BadLink)
 
 	if d.Decided = c.decided[0] <= second && second < c.decided[1]; d.Decided {
 		toll.Result = Result{Fate: c.result, At: at(c.decided[0])}
@@ -87,7 +87,7 @@ func (c course) input(second int, toll *Toll) Input {
 }
 
 func TestNews(t *testing.T) {
-	cutOff, lost, quorum, lastLink := Threat{Kind: CutOff}, Threat{Kind: Lost, Node: 3}, Threat{Kind: NoQuorum}, Threat{Kind: BadLastLink}
+	cutOff, lost, quorum, lastLink := Threat{Kind: CutOff}, Threat{Kind: Lost, Node: 3}, Threat{Kind: NoQuorum}, Threat{Kind: BadLink}
 	own, ofRing := Threat{Kind: Countdown, Node: 2, Own: true}, Threat{Kind: Countdown, Node: 2}
 
 	for name, c := range map[string]struct {

@@ -15,7 +15,7 @@ const (
 	PhaseDanger          // a split or a fence is near
 	PhaseSplit           // nodes are missing, and Corosync has decided about the quorum of this side
 	PhaseUnstable        // one alarm follows another
-	PhaseLastLink        // the last link is too bad for HA
+	PhaseLastLink        // the link that carries Corosync's traffic is too bad for HA
 	PhaseFenced          // nodes were fenced
 	PhaseRestarted       // HA has started their guests, or has had the time for that
 	PhaseRecovered       // the danger is over
@@ -44,7 +44,9 @@ func (p Phase) StandsFor(news Phase, d Detail) bool {
 	switch p {
 	case PhaseUnstable:
 		return news != NoPhase && news <= p && !d.Lasting || news == PhaseRecovered
-	case PhaseLastLink, PhaseRecovered:
+	case PhaseLastLink:
+		return news == p && !d.Lasting
+	case PhaseRecovered:
 		return news == p
 	}
 

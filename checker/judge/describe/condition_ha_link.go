@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file words a link that is too bad for HA. Beside a spare that is an effect of its incident. On the last link it is
-// a condition, whose page does not depend on what that incident has sent or who has acknowledged it.
+// This file words a link that is too bad for HA. While a better link protects HA, that is an effect of its incident.
+// Otherwise it is a condition, whose page does not depend on what that incident has sent or who has acknowledged it.
 
 // mayFence says when the paths of an incident fence nodes. It is empty if they are not too bad for HA.
 func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
@@ -24,7 +24,7 @@ func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 	fewest := slices.MinFunc(paths, func(a, b incident.Path) int { return len(f.Writes.Spares(f, a)) - len(f.Writes.Spares(f, b)) })
 
 	spares := f.Writes.Spares(f, fewest)
-	if len(spares) == 0 {
+	if len(spares) == 0 || len(i.Among(f.Writes.InUse)) > 0 {
 		return format.TextOf(fenced)
 	}
 
@@ -42,23 +42,23 @@ func relieve(f *facts.Facts, paths incident.Target, q incident.Queue, down []int
 	return in
 }
 
-// LastLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.
-func LastLinkExplains(f *facts.Facts, n *checker.HANode) bool {
-	return len(f.Writes.Last) > 0 && n.Cause.WaitsForRing()
+// BadLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.
+func BadLinkExplains(f *facts.Facts, n *checker.HANode) bool {
+	return len(f.Writes.Endangering()) > 0 && n.Cause.WaitsForRing()
 }
 
-// lastLinkConditions reports nodes that depend on a link that is too bad for HA.
-func lastLinkConditions(f *facts.Facts, open []checker.Incident) []Condition {
-	if len(f.Writes.Last) == 0 {
+// badLinkConditions reports nodes that depend on a link that is too bad for HA.
+func badLinkConditions(f *facts.Facts, open []checker.Incident) []Condition {
+	if len(f.Writes.Endangering()) == 0 {
 		return nil
 	}
 
-	return []Condition{LastLinkCondition(f, open)}
+	return []Condition{BadLinkCondition(f, open)}
 }
 
-// LastLinkCondition needs such a link. The open incident of its paths, if there is one, has their name and their figures.
-func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
-	path := f.Writes.Last[0]
+// BadLinkCondition needs such a link. The open incident of its paths, if there is one, has their name and their figures.
+func BadLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
+	path := f.Writes.Endangering()[0]
 	c := Condition{Condition: incident.KindHALink.Condition(checker.Critical, f.Now)}
 	c.Account.add(incident.EffectMayFence, format.TextOf(whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes))))
 	c.Account.add(incident.EffectUnsettled, format.TextOf("Corosync stalls for so long that HA may not renew its watchdogs, even with quorum"))
@@ -71,6 +71,12 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 			c.Account.add(incident.EffectSecondFault, i.Fault.Text)
 			break
 		}
+	}
+
+	if len(f.Writes.Last) == 0 {
+		c.Account.Fault, c.instruction = faultInUse(f, path, where), useBackupLink(f, where)
+
+		return c
 	}
 
 	var down []int
@@ -91,6 +97,19 @@ func LastLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c.instruction = relieve(f, where, queue, down, open)
 
 	return c
+}
+
+// faultInUse describes a path of Writes.InUse, which lies at where.
+func faultInUse(f *facts.Facts, path incident.Path, where incident.Target) incident.Fault {
+	backup, _ := f.BackupOf(path)
+
+	state := "is healthy"
+	if f.Damage[backup] != facts.NoKnownHarm {
+		state = "loses packets, too"
+	}
+	const text = "%s is too unreliable for HA, but Corosync keeps using it. The backup link %d %s"
+
+	return incident.Fault{Where: where, Text: format.Textf(text, checker.PathsText(where), backup.Link, state)}
 }
 
 // linksWithVerb names some links, with the form of a verb that fits: "link 1 fails", "links 1 and 2 fail".

@@ -27,7 +27,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 
 	present, findings := deviceConditions(f, prev, open)
 	present = append(present, unstableConditions(f, alarms, ofRing)...)
-	present = append(present, lastLinkConditions(f, open)...)
+	present = append(present, badLinkConditions(f, open)...)
 	present = append(present, spareConditions(f)...)
 	present = append(present, forcedConditions(f, open)...)
 

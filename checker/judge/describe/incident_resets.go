@@ -49,10 +49,12 @@ func ResetInstruction(f *facts.Facts, n *checker.HANode, open incident.Open) inc
 	in := rules.WithQdevice(f, n.Remedy(node))
 
 	switch quorum := in.Action == incident.ActionRestoreQuorum; {
-	case LastLinkExplains(f, n):
-		return LastLinkCondition(f, open).instruction
+	case BadLinkExplains(f, n):
+		return BadLinkCondition(f, open).instruction
 	case line != nil && incident.AsksForWork(line.Instruction) && n.Cause == proxmox.FenceRing && n.Repairable():
 		return line.Instruction
+	case in.Action == incident.ActionAwaitJoin:
+		in.Joined = facts.Newcomers(f)
 	case quorum && justRejoined(f, node.ID), in.Action == incident.ActionRestoreRing && ringRestored(f, open):
 		repaired := *n
 		repaired.Cause = proxmox.FenceRepaired

@@ -19,7 +19,7 @@ func EntryKey(f *facts.Facts, prev *outage.Outage) string {
 	switch {
 	case prev.Lasts():
 		return prev.Key
-	case f.Danger.Has(outage.BadLastLink):
+	case f.Danger.Has(outage.BadLink):
 		return f.Unrest.Line
 	}
 
@@ -79,7 +79,7 @@ func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident)
 			cause = i
 		}
 	}
-	if line := open.WithKey(f.Unrest.Line); line != nil && (cause != nil || f.Danger.Has(outage.BadLastLink)) {
+	if line := open.WithKey(f.Unrest.Line); line != nil && (cause != nil || f.Danger.Has(outage.BadLink)) {
 		cause = line
 	}
 	if cause == nil {

@@ -98,7 +98,7 @@ func Completed(f *facts.Facts, in incident.Instruction) incident.Instruction {
 
 	link, atEnd := in.Target.Link, slices.Contains(checker.IDsOf(slices.Concat(in.Target.Nodes, in.Target.Across)), f.Local.ID)
 	switch in.Action {
-	case incident.ActionRepair, incident.ActionStopLoss:
+	case incident.ActionRepair, incident.ActionStopLoss, incident.ActionUseBackupLink:
 	case incident.ActionRepairOtherLinks, incident.ActionRelieveRing:
 		if link = incident.AllLinks; len(in.Down) == 1 {
 			link = in.Down[0]

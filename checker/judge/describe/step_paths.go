@@ -15,9 +15,9 @@ func (tell Describer) pathStep(i *checker.Incident, paths incident.Target, cause
 	action, known := pathActions[cause]
 	tooBad := len(i.Among(f.Writes.TooBad)) > 0
 
-	switch lastIsBad := f.Danger.Has(outage.BadLastLink); {
-	case !known && lastIsBad:
-		return LastLinkCondition(f, tell.Open).instruction
+	switch lastIsBad := f.Danger.Has(outage.BadLink); {
+	case !known && lastIsBad, tooBad && f.Danger.HasBackup:
+		return BadLinkCondition(f, tell.Open).instruction
 	case !known:
 		return readLogs(f)
 	case tooBad && lastIsBad:

@@ -41,11 +41,12 @@ func readDanger(f *Facts, prev *Danger) Danger {
 	d.Decided = d.CorosyncGone || o != nil && o.Transitive && f.Split.Decided()
 	d.Loses = LacksQuorum(f) || o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID)
 	d.Repaired, d.FaultyLastLink, d.Rebooting = AwaitsRing(f), f.FaultyLastLink, len(f.Rebooting) > 0
+	d.HasBackup = len(f.Writes.InUse) > 0 && len(f.Writes.Last) == 0
 	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming && !slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })
 
 	// A ring counts as unsettled for a minute. That says nothing once the network is sound.
 	restless := f.Ring.Forming || f.Ring.Unsettled && (len(f.Damage) > 0 || f.FaultyLastLink)
-	fence := len(d.Resetting) > 0 || d.Has(outage.Countdown) || d.Has(outage.BadLastLink)
+	fence := len(d.Resetting) > 0 || d.Has(outage.Countdown) || d.Has(outage.BadLink)
 	if restless || fence || coming || o != nil && !o.Transitive || LacksQuorum(f) {
 		d.nearAt = f.Now
 	}
@@ -94,8 +95,8 @@ func threats(f *Facts, d, prev *Danger) (all []outage.Threat) {
 	if f.Ring.Stuck {
 		add(outage.Stuck, 0, f.Ring.LostSince)
 	}
-	if len(f.Writes.Last) > 0 {
-		add(outage.BadLastLink, 0, f.Now)
+	if len(f.Writes.Endangering()) > 0 {
+		add(outage.BadLink, 0, f.Now)
 	}
 
 	return all

@@ -58,6 +58,7 @@ type Facts struct {
 	flaps        []flap
 	Grades       []grade
 	Damage       Damage
+	lossInUse    lossInUse
 	Rebooting    []uint32 // See readRebooting.
 
 	// FaultyLastLink says that two nodes depend on a path that loses or delays packets.

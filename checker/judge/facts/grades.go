@@ -39,6 +39,8 @@ type grade struct {
 	Path   incident.Path
 	Health linkHealth
 	harm   Harm
+
+	connected bool // knet has the path up at the reporting end.
 }
 
 // readGrades grades the paths of this node, and those in the bulletins.
@@ -120,7 +122,7 @@ func reportedReading(f *Facts, v *checker.PeerView, p *mesh.Path) reading {
 // grade judges a reading. A gap or a flap leaves a link as it was: they count through the level of their place.
 // Corosync does not run on the nodes in stoppedOn.
 func (f *Facts) grade(r reading, stoppedOn []uint32) grade {
-	g := grade{Path: r.path}
+	g := grade{Path: r.path, connected: r.knet == checker.KnetConnected}
 
 	stopped := slices.Contains(stoppedOn, r.path.A) || slices.Contains(stoppedOn, r.path.B)
 	unlinked := r.knet == checker.KnetDisconnected && (!r.probed || stopped || !f.flapping(r.path))

@@ -152,8 +152,11 @@ func (m *haState) followNodes(f *Facts, ha *checker.HA) []nodeFence {
 		n := &fences[k]
 		n.in = m.fenceInput(f, node)
 		n.out = m.fence(f, &n.in)
-		if f.Unrest.Explains && n.out.Cause.WaitsForRing() {
+		switch {
+		case n.out.Cause.WaitsForRing() && (f.Unrest.Explains || len(f.lossInUse.paths) > 0):
 			n.out.Cause = proxmox.FenceRing
+		case m.waitsForTransfer(f, n, node):
+			n.out.Cause = proxmox.FenceJoin
 		}
 
 		ha.Nodes = append(ha.Nodes, haNode(f, &n.out, len(m.guests[n.out.Node])))

@@ -88,7 +88,7 @@ func (w *HAWait) patience() time.Duration {
 // readHAHealth continues the waits with each new reading of HA's status.
 func readHAHealth(f *Facts, prev haHealth) haHealth {
 	pve := &f.In.Proxmox
-	if !pve.Known(proxmox.PartHA) || pve.Quorate != checker.Yes || LacksQuorum(f) || f.Ring.Forming || f.Unrest.Explains {
+	if !pve.Known(proxmox.PartHA) || pve.Quorate != checker.Yes || LacksQuorum(f) || f.Ring.Forming || f.Unrest.blocksWrites() {
 		return prev.blinded()
 	}
 

@@ -65,10 +65,12 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Rebooting = readRebooting(f, prev.HA.Resets, prev.Incidents.Open)
 	f.Grades = readGrades(f)
 	f.Damage = damageOf(f.Grades)
+	next.lossInUse = readLossInUse(f, prev)
+	f.lossInUse = next.lossInUse
 	f.FaultyLastLink, f.Relieved = readFaultyLastLink(f, prev.Incidents.Open), readRelieved(f)
 
 	f.Machines, f.Disks = readMachines(f), readDisks(f)
-	f.Unrest = readUnrest(f, prev.unrest, prev.Incidents.Open)
+	f.Unrest = readUnrest(f, prev)
 
 	next.Statuses = readStatuses(f, prev.Statuses)
 	f.statuses = next.Statuses
@@ -80,8 +82,9 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	next.HA.Resets = readResets(f, &prev.HA, &prev.Incidents)
 	f.Resets = next.HA.Resets
 
-	f.Writes = readWrites(f)
-	f.Unrest = f.Unrest.withLastLink(f, prev.Incidents.Open)
+	next.writes = readWrites(f, &prev.writes)
+	f.Writes = next.writes
+	f.Unrest = f.Unrest.withBadLink(f, prev.Incidents.Open)
 	next.unrest = f.Unrest
 
 	next.shutdown = readShutdown(f, prev.shutdown, &prev.danger)

@@ -23,6 +23,8 @@ type State struct {
 	unprobed  []flap // Those of the peers, towards members without an agent.
 	repair    repairState
 	unrest    unrest
+	writes    haWrites
+	lossInUse lossInUse
 	shutdown  shutdownState
 	danger    Danger
 	Cuts      []*cutState       // The present cuts, oldest first.

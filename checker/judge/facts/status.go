@@ -36,7 +36,7 @@ func (w statusWait) stale() bool { return w.Lasted >= statusStaleAfter }
 // readStatuses continues the waits with each new reading. While this node cannot see reports, it keeps the stale ones.
 func readStatuses(f *Facts, prev nodeStatuses) nodeStatuses {
 	pve := &f.In.Proxmox
-	if !pve.Known(proxmox.PartRunning) || pve.Quorate != checker.Yes || LacksQuorum(f) || f.Unrest.Explains {
+	if !pve.Known(proxmox.PartRunning) || pve.Quorate != checker.Yes || LacksQuorum(f) || f.Unrest.blocksWrites() {
 		return nodeStatuses{Waits: slices.DeleteFunc(slices.Clone(prev.Waits), func(w statusWait) bool { return !w.stale() })}
 	}
 

@@ -19,24 +19,31 @@ type unrest struct {
 	// Explains says that the ring is unsettled, or was within the time of a watchdog. It then explains services that hang.
 	Explains bool
 
+	// Joining says that a watchdog counts down while pmxcfs probably sends its database to a new member.
+	Joining bool
+
 	// Line is the key of the incident whose loss or delay unsettles the ring, or has led to an alarm that lasts. It may be "".
 	Line string
 
-	until    time.Time       // when Explains ends
-	lastLink []incident.Path // Writes.Last of the last Step
+	until time.Time // when Explains ends
 }
 
-// readUnrest gets the incidents of the last Step.
-func readUnrest(f *Facts, prev unrest, open []checker.Incident) unrest {
-	u := unrest{until: prev.until}
+// blocksWrites reports whether a service that writes nothing may only be waiting for the cluster.
+func (u unrest) blocksWrites() bool { return u.Explains || u.Joining }
 
-	line := worstLine(f, prev, open)
-	onLastLink := len(prev.lastLink) > 0 || f.FaultyLastLink && len(f.Relieved) > 0 // With the step's timers, writes wait without a lost token.
+// readUnrest gets the State of the last Step.
+func readUnrest(f *Facts, prev *State) unrest {
+	u := unrest{until: prev.unrest.until, Joining: stalledByJoin(prev.HA.Resets)}
+
+	line := worstLine(f, prev.unrest.Line, prev.writes.Endangering(), prev.Incidents.Open)
+	onLastLink := len(prev.writes.Last) > 0 || f.FaultyLastLink && len(f.Relieved) > 0 // With the step's timers, writes wait without a lost token.
 	lostToken := f.Ring.Forming || f.Ring.Repeats[0].Equal(f.Now)
 
 	switch {
 	case onLastLink, lostToken && f.Ring.Unsettled:
 		u.until = f.Now.Add(proxmox.WatchdogTimeout)
+	case len(prev.writes.InUse) > 0: // Once the traffic has moved, the writes go on at once.
+		u.until = instants.Later(u.until, f.Now.Add(resuming))
 	case lostToken && line != nil && f.Split == nil: // One new ring holds up a renewal only for a moment.
 		u.until = instants.Later(u.until, f.Now.Add(resuming))
 	}
@@ -51,23 +58,25 @@ func readUnrest(f *Facts, prev unrest, open []checker.Incident) unrest {
 	return u
 }
 
-// withLastLink returns the unrest with the paths that are too bad for HA in this Step, and their incident.
-func (u unrest) withLastLink(f *Facts, open []checker.Incident) unrest {
-	if u.lastLink = f.Writes.Last; len(u.lastLink) == 0 {
+// withBadLink returns the unrest with the incident of the paths that endanger HA in this Step.
+func (u unrest) withBadLink(f *Facts, open []checker.Incident) unrest {
+	paths := f.Writes.Endangering()
+	if len(paths) == 0 {
 		return u
 	}
-	if line := worstLine(f, u, open); line != nil {
+	if line := worstLine(f, u.Line, paths, open); line != nil {
 		u.Line = line.Key
 	}
 
 	return u
 }
 
-// worstLine returns the incident of a line that costs tokens, or nil. One on the last link comes first, and then the oldest.
-func worstLine(f *Facts, prev unrest, open []checker.Incident) (found *checker.Incident) {
+// worstLine returns the incident of a line that costs tokens, or nil. The incident with the key known, or one on the
+// paths that endanger HA, comes first, and then the oldest.
+func worstLine(f *Facts, known string, endangering []incident.Path, open []checker.Incident) (found *checker.Incident) {
 	for k := range open {
 		i := &open[k]
-		if i.Key == prev.Line && i.Alarm.Lasts() || i.Slow() && slices.ContainsFunc(prev.lastLink, i.Place.Concerns) {
+		if i.Key == known && i.Alarm.Lasts() || i.Slow() && slices.ContainsFunc(endangering, i.Place.Concerns) {
 			return i
 		}
 

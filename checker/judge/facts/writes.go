@@ -19,36 +19,54 @@ type haWrites struct {
 
 	// TooBad are the paths that HA would not bear alone. Last are those of them whose nodes have no better one.
 	TooBad, Last []incident.Path
+
+	// InUse are those of TooBad that carry Corosync's traffic although their nodes have a better one.
+	InUse []incident.Path
+
+	// stalling are those of TooBad that a countdown has shown to be so, whatever the model says.
+	stalling []incident.Path
 }
 
 // readWrites needs no settled ring: on a link that is too bad there is none.
-func readWrites(f *Facts) haWrites {
-	answer := f.In.Writes
-	if answer == nil || f.Ago(answer.At) > writes.Window {
-		return haWrites{}
-	}
+func readWrites(f *Facts, prev *haWrites) haWrites {
+	w := haWrites{stalling: readStalling(f, prev.stalling)}
 
-	w := haWrites{links: answer.Links, Armed: armedNodes(f)}
-	if len(w.Armed) == 0 {
-		return haWrites{}
-	}
-
-	for _, link := range answer.Links {
-		for _, x := range link.TooBad {
-			if p := incident.PathOf(x.From, x.To, x.Link); f.sharesWrites(p.A) && f.sharesWrites(p.B) && !f.isCut(p) {
-				w.TooBad = append(w.TooBad, p)
+	var candidates []incident.Path
+	if answer := f.In.Writes; answer != nil && f.Ago(answer.At) <= writes.Window {
+		w.links = answer.Links
+		for _, link := range answer.Links {
+			for _, x := range link.TooBad {
+				candidates = append(candidates, incident.PathOf(x.From, x.To, x.Link))
 			}
+		}
+	} else if len(w.stalling) == 0 {
+		return haWrites{}
+	}
+
+	if w.Armed = armedNodes(f); len(w.Armed) == 0 {
+		return haWrites{}
+	}
+
+	for _, p := range append(candidates, w.stalling...) {
+		if f.sharesWrites(p.A) && f.sharesWrites(p.B) && !f.isCut(p) && !slices.Contains(w.TooBad, p) {
+			w.TooBad = append(w.TooBad, p)
 		}
 	}
 
 	for _, p := range w.TooBad {
-		if len(w.Spares(f, p)) == 0 {
+		switch {
+		case len(w.Spares(f, p)) == 0:
 			w.Last = append(w.Last, p)
+		case f.staysInUse(p, slices.Contains(prev.InUse, p)):
+			w.InUse = append(w.InUse, p)
 		}
 	}
 
 	return w
 }
+
+// Endangering returns the paths that are too bad for HA and carry Corosync's traffic, first those without a backup link.
+func (w *haWrites) Endangering() []incident.Path { return slices.Concat(w.Last, w.InUse) }
 
 // sharesWrites reports whether a write to /etc/pve may have to wait for a node. The answer of package writes rests on the
 // last seconds, so it still has a node that was fenced or cut off since.

@@ -5,12 +5,16 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
+	"github.com/quorumwatch/quorumwatch/corosync/totem"
 )
 
 // Answer has the links of a cluster at one time.
 type Answer struct {
 	At    time.Time
 	Links []Link
+
+	// Mode says how knet uses these links. Each Link is judged as if it carried the ring alone.
+	Mode totem.LinkMode
 }
 
 // Follower answers again and again for a growing record. It runs the model only if a link has changed. The zero value is
@@ -42,7 +46,7 @@ func (f *Follower) Step(now time.Time, c model.Cluster, from model.Source) *Answ
 		f.cluster, f.known = c, map[int]known{}
 	}
 
-	answer := &Answer{At: now}
+	answer := &Answer{At: now, Mode: c.Mode}
 	for _, link := range c.Links {
 		s, last := sampleOf(c, link.Number, from), f.known[link.Number]
 

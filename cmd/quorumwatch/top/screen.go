@@ -274,6 +274,10 @@ func (x *screen) head(r *checker.Report, v *view.View, old checker.Age) {
 
 // todo writes the steps of an instruction, with each command on its own line.
 func (x *screen) todo(indent string, w checker.Wording) {
+	if !x.printed {
+		w = w.WithoutLongCommands()
+	}
+
 	for _, step := range w.Sentences() {
 		if step.Command == "" {
 			x.wrap("", indent, strings.TrimSpace(step.Text+" "+step.HelpText()))

@@ -66,7 +66,7 @@ func (o *Oracle) checkViews(now time.Duration) {
 // afterRepair are the steps that wait, or undo something.
 var afterRepair = []incident.Action{
 	"", incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionWatch,
-	incident.ActionWait, incident.ActionExpectReset, incident.ActionAcceptReset, incident.ActionCheckGuests, incident.ActionEndRelief,
+	incident.ActionWait, incident.ActionAwaitJoin, incident.ActionExpectReset, incident.ActionAcceptReset, incident.ActionCheckGuests, incident.ActionEndRelief,
 }
 
 func workIn(in incident.Instruction) string {

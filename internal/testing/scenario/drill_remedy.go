@@ -38,7 +38,7 @@ var commandStarts = map[string][]fault.What{
 // asksNothing are the actions that promise no repair.
 var asksNothing = []incident.Action{
 	"", incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionCheckGuests,
-	incident.ActionWait, incident.ActionWatch, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionExpectReset, incident.ActionAcceptReset,
+	incident.ActionWait, incident.ActionAwaitJoin, incident.ActionWatch, incident.ActionAwaitRing, incident.ActionAwaitHA, incident.ActionExpectReset, incident.ActionAcceptReset,
 }
 
 // remediesOf returns the ways to follow an instruction on a node. Each must keep its promise. There is none if the
@@ -77,7 +77,7 @@ func (c Cluster) remediesOf(in incident.Instruction, reader uint32) []remedy {
 		return []remedy{{paths: []Paths{paths}, started: each(fault.PowerOff)}}
 	case incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionRemoveBondMember:
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
-	case incident.ActionRelieveRing: // Only its last step.
+	case incident.ActionRelieveRing, incident.ActionUseBackupLink: // Only their repair of the target.
 		return []remedy{{paths: []Paths{paths}, onlyPoor: true}}
 	case incident.ActionRepairLostLinks:
 		return []remedy{{paths: []Paths{{A: []uint32{reader}, B: c.without([]uint32{reader}), Link: AllLinks}}}}
