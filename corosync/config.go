@@ -107,6 +107,9 @@ type Address struct {
 // KeyNetMTU limits the packets into which Totem packs messages. Only a restart changes it (remove_ro_entries of exec/cfg.c).
 const KeyNetMTU = "totem.netmtu"
 
+// DefaultNetMTU is its default with knet (KNET_MAX_PACKET_SIZE).
+const DefaultNetMTU = "65536"
+
 // SmallPackets reports whether a packet of Totem is no larger than a frame of Ethernet. By default it has up to 64 KiB,
 // which knet sends in fragments. If one of those is lost, all must be sent again.
 func (c *Config) SmallPackets() bool {

@@ -159,14 +159,6 @@ func Drift(c *Config, running Map) []Problem {
 	return d.problems
 }
 
-// NeedsRestart reports whether a daemon runs with another netmtu than its file has. drift is the result of Drift.
-func NeedsRestart(c *Config, drift []Problem, stats SRPStats) bool {
-	_, written := c.Values[KeyNetMTU]
-	removed := !written && c.Transport == "knet" && stats.SmallPackets
-
-	return removed || slices.ContainsFunc(drift, func(p Problem) bool { return p.Key == KeyNetMTU })
-}
-
 // driftSection compares the keys that the parser stored. Keys of different types are equal if their text is.
 func (v *validator) driftSection(prefix string, file, running Map) {
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(running)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {

@@ -133,10 +133,6 @@ type SRPStats struct {
 	JoinsSent            uint64 // memb_join_tx
 	McastRetx            uint64
 	TimeSinceToken       time.Duration // time_since_token_last_received
-
-	// SmallPackets is true if the daemon was started with a small netmtu. A reload that removes the key also removes it from
-	// cmap, although the daemon keeps its value. Only the length of its send queue then shows it.
-	SmallPackets bool
 }
 
 // Members reads the entries of runtime.members (exec/main.c member_object_joined, member_object_left), ascending by id.
@@ -210,11 +206,7 @@ func (m Map) SRP() SRPStats {
 	// After 49.7 days of uptime the age is therefore too large by a multiple of 2^32 ms.
 	tokenAge := n("time_since_token_last_received") % (1 << 32)
 
-	// The queue holds 4 MiB (MESSAGE_QUEUE_MAX of totem.h): 64 packets by default, and about 3,000 small ones.
-	const longQueue = 1000
-
 	return SRPStats{
-		SmallPackets:         m["stats.pg.msg_queue_avail"].uint() > longQueue,
 		Known:                known,
 		OperationalTokenLost: n("operational_token_lost"),
 		JoinsSent:            n("memb_join_tx"),

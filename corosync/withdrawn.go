@@ -19,7 +19,7 @@ const (
 
 // Withdrawn is what a file has of those settings. An administrator may have applied or removed only a part of them.
 type Withdrawn struct {
-	// Keys are the keys to remove. It is empty if the file has none of the settings.
+	// Keys are the keys to reset. It is empty if the file has none of the settings.
 	Keys []string
 
 	// KeepsLossyLinks is true if knet stays on a link that loses packets, whoever has chosen its timers.
@@ -71,10 +71,17 @@ func (c *Config) Withdrawn() (w Withdrawn) {
 	return w
 }
 
-// Edits returns the edits that remove the keys, as ReadEdits takes them.
+// Edits returns the edits that give the keys their defaults, as ReadEdits takes them.
+//
+// netmtu is not removed. A reload would then delete it from cmap although the daemon keeps its value, and nothing would show
+// that the daemon still needs its restart (remove_deleted_entries and remove_ro_entries of exec/cfg.c).
 func (w Withdrawn) Edits() (set []string) {
 	for _, key := range w.Keys {
-		set = append(set, key+"=")
+		if key == KeyNetMTU {
+			set = append(set, key+"="+DefaultNetMTU)
+		} else {
+			set = append(set, key+"=")
+		}
 	}
 
 	return set

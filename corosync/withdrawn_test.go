@@ -66,22 +66,6 @@ func TestOwnTuningIsNotWithdrawn(t *testing.T) {
 	}
 }
 
-// TestNeedsRestart has the lengths of the send queue that Corosync reports with the default netmtu and with 1200.
-func TestNeedsRestart(t *testing.T) {
-	for _, tt := range []struct {
-		set, queue string
-		want       bool
-	}{{"", "63", false}, {"", "3942", true}, {"totem.netmtu=1200", "3942", false}} {
-		stats, err := ParseMap([]byte("stats.pg.msg_queue_avail (u32) = " + tt.queue + "\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := NeedsRestart(withEdits(t, strings.Fields(tt.set)...), nil, stats.SRP()); got != tt.want {
-			t.Errorf("%+v: got %t", tt, got)
-		}
-	}
-}
-
 // TestRingNumbers: in a file from Proxmox VE 5, a new key of a link would end up where Proxmox VE reads another link.
 func TestRingNumbers(t *testing.T) {
 	const rings = "config_version: 1;interface {;ringnumber: 0;};interface {;ringnumber: 1;knet_ping_interval: 200;}"

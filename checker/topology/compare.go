@@ -62,7 +62,7 @@ func (m *merger) versions() {
 
 // restarts names the nodes on which a new netmtu is not in force yet.
 func (m *merger) restarts() {
-	if m.current && m.in.Config != nil && corosync.NeedsRestart(m.in.Config, m.in.Status.Runtime.Drift, m.in.Status.SRP) {
+	if m.current && slices.ContainsFunc(m.in.Status.Runtime.Drift, func(p corosync.Problem) bool { return p.Key == corosync.KeyNetMTU }) {
 		m.c.NeedRestart = append(m.c.NeedRestart, m.c.Local)
 	}
 	for _, v := range m.in.Views {

@@ -83,6 +83,10 @@ func keyChanges(before, after *Cluster) []KeyChange {
 // name returns the key without its section.
 func (k KeyChange) name() string { return k.Key[strings.LastIndex(k.Key, ".")+1:] }
 
+func (k KeyChange) resetsNetMTU() bool {
+	return k.Key == corosync.KeyNetMTU && k.New == corosync.DefaultNetMTU
+}
+
 // reasonsForDefault says why a key is removed.
 var reasonsForDefault = map[string]string{
 	"knet_ping_interval": "With the default, knet leaves a link that loses packets and uses a healthy one.",
@@ -91,7 +95,6 @@ var reasonsForDefault = map[string]string{
 	"hold":               "The default follows token_retransmit.",
 	"miss_count_const":   "This value was meant for the other timers.",
 	"consensus":          "The default follows the token timeout.",
-	"netmtu":             "With the default, a new node receives the database before a watchdog can expire.",
 }
 
 func (k KeyChange) reason(before, after *Cluster) string {
@@ -104,6 +107,9 @@ func (k KeyChange) reason(before, after *Cluster) string {
 		return fmt.Sprintf("The token timeout rises from %s to %s, so that late packets do not cause a new membership.", format.Time(was), format.Time(becomes))
 	case strings.HasPrefix(name, "token") && name != "token_retransmit" && becomes < was:
 		return fmt.Sprintf("The token timeout falls from %s to %s, so that the cluster recovers sooner from a failure.", format.Time(was), format.Time(becomes))
+	case k.resetsNetMTU():
+		return "With this value, which is the default, a new node receives the database before a watchdog can expire. " +
+			"It is written out because Corosync would otherwise not show which nodes still run with the old one."
 	case k.New == "" && reasonsForDefault[name] != "":
 		return reasonsForDefault[name]
 	}
@@ -131,7 +137,7 @@ func (p procedure) risks(keys []KeyChange) (risks []string) {
 	if withdrawn.KeepsLossyLinks && !p.to.Conf.Withdrawn().KeepsLossyLinks {
 		add("If only one link works and it loses packets, token timeouts become more frequent, and less packet loss is enough to get nodes fenced.")
 	}
-	if slices.ContainsFunc(keys, func(k KeyChange) bool { return k.Key == corosync.KeyNetMTU && k.New == "" }) {
+	if slices.ContainsFunc(keys, KeyChange.resetsNetMTU) {
 		add("If netmtu was set because a path drops large packets, set knet_mtu to that size first. 'quorumwatch mtu' shows which sizes pass.")
 	}
 

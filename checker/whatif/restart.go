@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
@@ -15,11 +16,15 @@ func restartKey(before, after *corosync.Config) string {
 	switch {
 	case before.LinkMode != after.LinkMode:
 		return "link_mode"
-	case before.Values[corosync.KeyNetMTU].Text != after.Values[corosync.KeyNetMTU].Text:
+	case netMTU(before) != netMTU(after):
 		return "netmtu"
 	}
 
 	return ""
+}
+
+func netMTU(c *corosync.Config) string {
+	return cmp.Or(c.Values[corosync.KeyNetMTU].Text, corosync.DefaultNetMTU)
 }
 
 // restartCaution says which restart a change of the file needs, or returns "".

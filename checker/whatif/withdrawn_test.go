@@ -53,7 +53,7 @@ func TestWayOut(t *testing.T) {
 			}
 
 			for _, k := range p.Request.Keys {
-				if k.Old == "" || k.New != "" || k.Reason != reasonsForDefault[k.name()] {
+				if removed := k.New == "" && k.Reason == reasonsForDefault[k.name()]; k.Old == "" || !removed && !k.resetsNetMTU() {
 					t.Errorf("the request has %+v", k)
 				}
 			}

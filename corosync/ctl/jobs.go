@@ -98,7 +98,7 @@ func (l *loop) command(which job) (name string, args []string) {
 		}
 		return "corosync-cmapctl", append([]string{"-m", "stats", "-g"}, l.linkKeys...)
 	case jobSRP:
-		return "corosync-cmapctl", []string{"-m", "stats", "stats.srp.", "stats.schedmiss.", "stats.pg."}
+		return "corosync-cmapctl", []string{"-m", "stats", "stats.srp.", "stats.schedmiss."}
 	case jobRuntime:
 		return "corosync-cmapctl", []string{"runtime.config.", "runtime.votequorum.", "config.", "totem.", "nodelist.", "quorum.", "system."}
 	case jobLibknet:

@@ -17,8 +17,7 @@ func startFromDaemon(in *whatif.Input, status *corosync.Status, cautious bool) e
 	}
 
 	if conf := in.Cluster.Conf; status.Runtime.Values["totem.config_version"] == conf.Values["totem.config_version"] {
-		drift := corosync.Drift(conf, status.Runtime.Values)
-		in.Cluster.Unapplied.Differs = in.Cluster.Unapplied.Differs || len(drift) > 0 || corosync.NeedsRestart(conf, drift, status.SRP)
+		in.Cluster.Unapplied.Differs = in.Cluster.Unapplied.Differs || len(corosync.Drift(conf, status.Runtime.Values)) > 0
 	}
 
 	in.Cluster.Present = p
