@@ -40,7 +40,7 @@ long: deps ## after make test, what that has left out: named cases, stored files
 gate: lint test long ## what every change has to pass
 nightly: deps ## series, the scorecard, real courses, the race detector and fuzzing: about two hours (PART=agents, packages, pure, scorecard, seeds, race, fuzz, daemons, courses, compatibility or ./probe/...)
 	@NIGHTLY=$${NIGHTLY:-on} $(TEST) nightly $(PART)
-full: deps ## before a release or after a change of a model: the night with whole series, the calibrations and a machine in QEMU; many hours (PART= as above, or machine)
+full: deps ## before a release or after a change of a model: the night with whole series, the calibrations, the battery of Corosync settings and a machine in QEMU; many hours (PART= as above, battery or machine)
 	@$(if $(if $(PART),$(filter %machine %...,$(PART)),all),.ci/deps qemu-system-x86 mmdebstrap genext2fs debian-archive-keyring)
 	@NIGHTLY=$${NIGHTLY:-full} $(TEST) full $(PART)
 race: not-on-a-node ## all quick tests with the race detector, in random order (part of nightly; needs gcc)

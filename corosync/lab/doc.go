@@ -35,7 +35,7 @@
 // case: holders and the hub have a parent-death signal, a PID namespace ends with its init process, and network namespaces
 // and TUN devices end with their last user. After a crash only the run directory remains; Clean removes it. Only one
 // laboratory runs on a machine at a time (a lock in /run/quorumlab), because more than five or six nodes on two cores cause
-// faults by themselves.
+// faults by themselves. Spec.Shared lifts that limit for clusters without agents.
 //
 // The package needs Linux, root, Corosync 3 and /dev/net/tun. It needs no tc, bridge, iptables or systemd.
 package lab

@@ -56,7 +56,11 @@ func New(ctx context.Context, spec Spec) (*Lab, error) {
 	if lay.Name == "" {
 		lay.Name = fmt.Sprintf("%s-%d-%d", filepath.Base(os.Args[0]), os.Getpid(), runs.Add(1))
 	}
-	lock, err := lockLabs(ctx, unix.LOCK_EX, !lay.NoWait, fmt.Sprintf("%s, process %d", lay.Name, os.Getpid()))
+	how := unix.LOCK_EX
+	if lay.Shared {
+		how = unix.LOCK_SH
+	}
+	lock, err := lockLabs(ctx, how, !lay.NoWait, fmt.Sprintf("%s, process %d", lay.Name, os.Getpid()))
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}

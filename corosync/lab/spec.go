@@ -33,6 +33,7 @@ type Spec struct {
 	Load   bool          // one CPG message per second and node, like pmxcfs
 	Guests int           // with Load: each node sends this number of further messages every 10 s, like pvestatd
 	NoWait bool          // return an error immediately if another laboratory runs
+	Shared bool          // other laboratories with Shared may run at the same time; the caller limits their load
 }
 
 // Site is a place with nodes.

@@ -30,6 +30,7 @@ type stage struct {
 // The packages that have a stage of their own.
 const (
 	agent   = module + "/cmd/quorumwatch/agent"
+	battery = module + "/internal/testing/battery"
 	compat  = module + "/internal/testing/compat"
 	courses = module + "/internal/testing/scenario"
 	machine = module + "/internal/testing/machine"
@@ -81,7 +82,7 @@ func nightPlan(t tree, seed int64) plan {
 		raceOfAll(t),
 		{name: "fuzz", env: []string{"NIGHTLY="}, target: "fuzz TURNS=3"},
 	}), {
-		{name: "daemons", flags: alone, packages: t.where(usesLab, not(is(courses, proof, machine)))},
+		{name: "daemons", flags: alone, packages: t.where(usesLab, not(is(battery, courses, proof, machine)))},
 		{name: "courses", flags: alone, packages: []string{courses, proof}},
 		{name: "compatibility", flags: once, packages: []string{compat}},
 	}}
@@ -94,7 +95,10 @@ func fullPlan(t tree, seed int64) plan {
 		stages[k].yields, stages[k].target = false, strings.TrimSuffix(stages[k].target, " TURNS=3")
 	}
 
-	return plan{append(stages, stage{name: "machine", flags: flags("-count=1 -timeout 3h"), packages: []string{machine}})}
+	return plan{append(stages,
+		stage{name: "battery", flags: flags("-count=1 -timeout 3h"), packages: []string{battery}},
+		stage{name: "machine", flags: flags("-count=1 -timeout 3h"), packages: []string{machine}},
+	)}
 }
 
 // newSeeds returns the stage that runs the simulated series again, from another seed.

@@ -16,6 +16,7 @@ var smallTree = tree{packages: []pkg{
 	{path: labPackage},
 	{path: agent},
 	{path: compat},
+	{path: battery, imports: []string{labPackage}},
 	{path: machine},
 	{path: courses, imports: []string{labPackage}},
 	{path: proof, imports: []string{labPackage}},
@@ -44,7 +45,7 @@ func TestPlans(t *testing.T) {
 		}
 
 		for _, p := range smallTree.packages {
-			if runs[p.path] != 1 && (name != "night" || p.path != machine) {
+			if runs[p.path] != 1 && (name != "night" || !is(battery, machine)(p)) {
 				t.Errorf("%s tests %s %d times", name, p.path, runs[p.path])
 			}
 		}
