@@ -40,33 +40,28 @@ func bursts(gap, mean time.Duration) func(int, time.Duration) bool {
 	}
 }
 
-// TestProposalsHelp checks that the token is lost at least ten times less often with the proposed settings, on a network that no trial has
-// used.
-func TestProposalsHelp(t *testing.T) {
+// TestNoSettingAgainstLoss: whatever a link loses, advise proposes neither the withdrawn timers nor a longer token than the default.
+func TestNoSettingAgainstLoss(t *testing.T) {
 	tier.Nightly(t)
 
 	for name, w := range map[string]world{
-		"1 % on the only link":         {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.01}},
-		"5 %":                          {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 10 * time.Minute, loss: []float64{0.05}},
-		"10 % and a token of 1 s":      {sites: []int{3, 2}, links: 1, totem: oldToken, length: 10 * time.Minute, loss: []float64{0.10}},
-		"10 %, five nodes":             {sites: []int{3, 2}, links: 1, totem: proxmoxNow, length: 10 * time.Minute, loss: []float64{0.10}},
-		"10 % on two links":            {sites: []int{3, 2}, links: 2, totem: proxmoxNow, length: 10 * time.Minute, loss: []float64{0.10, 0.10}},
-		"half a second every twenty":   {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(20*time.Second, 500*time.Millisecond)},
-		"the same, and a token of 1 s": {sites: []int{2, 1}, links: 1, totem: oldToken, length: 20 * time.Minute, loss: []float64{0}, burst: every(20*time.Second, 500*time.Millisecond)},
-		"bursts of a quarter second":   {sites: []int{3, 2}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.001}, burst: bursts(15*time.Second, 250*time.Millisecond)},
-		"5 % beside long stalls":       {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.05}, burst: every(11*time.Minute, 5*time.Second)},
+		"1 % on the only link":       {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.01}},
+		"10 % and a token of 1 s":    {sites: []int{3, 2}, links: 1, totem: oldToken, length: 10 * time.Minute, loss: []float64{0.10}},
+		"10 % on two links":          {sites: []int{3, 2}, links: 2, totem: proxmoxNow, length: 10 * time.Minute, loss: []float64{0.10, 0.10}},
+		"half a second every twenty": {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(20*time.Second, 500*time.Millisecond)},
+		"bursts of a quarter second": {sites: []int{3, 2}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0.001}, burst: bursts(15*time.Second, 250*time.Millisecond)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			begin := time.Now()
 			r := w.advise(t)
-			if r.Answer != Change {
+			if r.Answer == Good || r.Answer == Unknown {
 				t.Fatalf("%v", r)
 			}
-			w.burst = map[bool]func(int, time.Duration) bool{true: nil, false: w.burst}[strings.Contains(name, "long stalls")]
-			before, after := w.tokenLosses(t, w.conf(), 2*time.Hour), w.tokenLosses(t, r.Proposals[0].After, 2*time.Hour)
-			t.Logf("%s (%d tried in %v): %.2f to %.2f token losses an hour", r.Text, len(r.Tried), time.Since(begin).Round(time.Millisecond), before, after)
-			if after*10 > before {
-				t.Errorf("%v", r)
+
+			for _, p := range r.Proposals {
+				c, err := ReadCluster("corosync.conf", p.After, nil, "")
+				if err != nil || len(c.Conf.Withdrawn().Keys) > 0 || c.Totem.Token > 3*time.Second {
+					t.Errorf("%s: %v", p.Change, err)
+				}
 			}
 		})
 	}

@@ -113,6 +113,10 @@ func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Mitig
 		return false, err
 	}
 
+	if changed.Timeouts.Token > now.cluster.Timeouts.Token && j.record.forbidsLongerToken() {
+		return false, nil
+	}
+
 	s := Setting{Name: p.Text, cluster: &changed}
 	if err := j.runRing(&s); err != nil {
 		return false, err

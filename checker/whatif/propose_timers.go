@@ -130,6 +130,12 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	return err
 }
 
+// forbidsLongerToken reports whether a link of a record, which may be nil, loses packets. A longer token helps against late
+// packets. On a lossy link it makes each stall longer, and so brings a fence closer.
+func (r *record) forbidsLongerToken() bool {
+	return r != nil && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= highLoss })
+}
+
 // timers returns other settings of Corosync's timers, the cheapest first. A longer token delays every new membership.
 //
 // None of them makes knet keep a lossy link up. Such timers help at moderate packet loss, but at higher loss they let one
@@ -189,8 +195,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}
-	// A longer token helps against late packets. On a lossy link it makes each stall longer, and so brings a fence closer.
-	if r != nil && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= highLoss }) {
+	if r.forbidsLongerToken() {
 		return out
 	}
 	longer := []time.Duration{token * 3 / 2, token * 2, token * 3}

@@ -1,7 +1,6 @@
 package whatif
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -9,9 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/risk/model"
-	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/corosync/totem"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -107,33 +103,6 @@ func (w world) advise(t *testing.T) *Report {
 		t.Fatal(err)
 	}
 	return a
-}
-
-// tokenLosses returns the token losses per hour of a configuration on the world's network itself, which no trial has used.
-func (w world) tokenLosses(t *testing.T, conf []byte, d time.Duration) float64 {
-	t.Helper()
-	parsed, err := corosync.Parse("corosync.conf", bytes.NewReader(conf))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := model.FromConfig(parsed, nil, "1.25")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rng := rand.New(rand.NewPCG(w.seed, 12345))
-	net := totem.NetworkFunc(func(p totem.Packet) (time.Duration, bool) {
-		if w.site(p.From) == w.site(p.To) {
-			return 200 * time.Microsecond, true
-		}
-		lost := rng.Float64() < w.loss[p.Link] || w.burst != nil && w.burst(p.Link, p.At)
-		return 5 * time.Millisecond, !lost
-	})
-	ring, err := c.Ring(net, model.Settings{Rand: rng})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ring.Run(d)
-	return float64(ring.Stats().Disruptions) / d.Hours()
 }
 
 // advise returns a report with settings that help on a record.

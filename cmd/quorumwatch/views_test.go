@@ -32,10 +32,8 @@ func TestViewsAgree(t *testing.T) {
 
 	const ms, s = time.Millisecond, time.Second
 
-	// Each fault is cured when the agents have judged its line, and goes on until they may ask for more.
+	// Each fault is cured when the agents have judged its line, and goes on until they may ask for more. Only late packets have a cure.
 	for name, f := range map[string]fault.Fault{
-		"loss":  {What: fault.Loses, Loss: 0.01, Until: 270 * s},
-		"gaps":  {What: fault.Silent, Every: 14 * s, For: 2400 * ms, Until: 310 * s},
 		"holds": {What: fault.Holds, Every: 12 * s, For: 2700 * ms, Until: 310 * s},
 	} {
 		t.Run(name, func(t *testing.T) {

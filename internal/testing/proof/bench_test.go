@@ -114,19 +114,6 @@ func (b *bench) calm(ctx context.Context) error {
 	}
 }
 
-// configure installs another corosync.conf on all nodes and restarts all daemons. A reload is not enough: Corosync up
-// to 3.1.10 then applies the knet timers of the previous reload.
-func (b *bench) configure(ctx context.Context, conf []byte) error {
-	var errs []error
-	for _, n := range b.lab.Nodes() {
-		errs = append(errs, os.WriteFile(filepath.Join(n.Dir(), "etc", "corosync.conf"), conf, 0o644), n.Corosync().Stop())
-	}
-	for _, n := range b.lab.Nodes() {
-		errs = append(errs, n.Corosync().Start(ctx))
-	}
-	return errors.Join(append(errs, b.calm(ctx))...)
-}
-
 // sleep waits, or returns the error of ctx.
 func sleep(ctx context.Context, d time.Duration) error {
 	select {

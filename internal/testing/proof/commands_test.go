@@ -6,16 +6,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumlab/agents"
-	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/lab"
 	"github.com/quorumwatch/quorumwatch/corosync/lab/impair"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
@@ -109,91 +104,4 @@ func (b *bench) check(t *testing.T, program string, c cell) (answer, text string
 		break
 	}
 	return answer, text, took
-}
-
-// TestAdvice: with the settings that 'quorumwatch advise' proposes for a loss, real daemons lose the token a tenth as
-// often, and still detect a path that fails.
-func TestAdvice(t *testing.T) {
-	lab.Require(t)
-	tier.Full(t)
-	program := build(t)
-	for _, c := range []cell{{name: "loss 1 %", links: 1}, {name: "loss 10 %", links: 1}, {name: "loss 10 %", links: 2}} {
-		t.Run(fmt.Sprint(c.name, ", ", c.links, " links"), func(t *testing.T) {
-			c.nodes, c.token = [2]int{2, 1}, time.Second
-			cluster, err := c.model()
-			if err != nil {
-				t.Fatal(err)
-			}
-			b := start(t.Context(), t, c.spec(), program)
-			do := func(name string) run {
-				one, err := c.named(name, cluster.Timeouts.Token)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if !one.cuts() {
-					one.lasts = 130 * time.Second // advise needs two minutes of data
-				}
-				r, err := b.runValid(t, one, cluster)
-				if err != nil {
-					t.Fatal(err)
-				}
-				t.Logf("%s: %d disruptions, a membership without a node after %v", name, r.disruptions, r.left)
-				return r
-			}
-			before := do(c.name)
-			trace, err := b.agents[0].Get(t.Context(), "/api/v1/trace?last=150s")
-			if err != nil {
-				t.Fatal(err)
-			}
-			file := filepath.Join(t.TempDir(), "trace")
-			if err := os.WriteFile(file, trace, 0o644); err != nil {
-				t.Fatal(err)
-			}
-			diff, err := exec.CommandContext(t.Context(), program, "advise", "--diff", "--libknet", libknet, file).Output()
-			t.Logf("%v\n%s", err, diff)
-			text := patch(b.lab.Conf(), string(diff))
-			conf, err := corosync.Parse("corosync.conf", strings.NewReader(text))
-			if err != nil || text == b.lab.Conf() {
-				t.Fatalf("there is no proposal: %v", err)
-			}
-			if cluster, err = model.FromConfig(conf, nil, libknet); err != nil {
-				t.Fatal(err)
-			}
-			if err := b.configure(t.Context(), []byte(text)); err != nil {
-				t.Fatal(err)
-			}
-			if after := do(c.name); 10*after.disruptions > before.disruptions {
-				t.Errorf("%d disruptions before, %d after", before.disruptions, after.disruptions)
-			}
-			if token, r := cluster.Timeouts.Token, do("the path dies"); r.left == 0 || r.left > token*22/10+time.Second {
-				t.Errorf("after the failure of the path, the membership without a node forms after %v", r.left)
-			}
-			if c.links > 1 && do("link 0 dies").disruptions > 0 {
-				t.Error("link 1 does not take over in time after the failure of link 0")
-			}
-		})
-	}
-}
-
-// patch applies a unified diff.
-func patch(text, diff string) string {
-	old, next := strings.SplitAfter(text, "\n"), 0
-	var out strings.Builder
-	for line := range strings.Lines(diff) {
-		var at int
-		switch _, err := fmt.Sscanf(line, "@@ -%d", &at); {
-		case strings.HasPrefix(line, "diff "), strings.HasPrefix(line, "---"), strings.HasPrefix(line, "+++"):
-		case err == nil:
-			out.WriteString(strings.Join(old[next:at-1], ""))
-			next = at - 1
-		case line[0] == '+':
-			out.WriteString(line[1:])
-		case line[0] == '-':
-			next++
-		default:
-			out.WriteString(line[1:])
-			next++
-		}
-	}
-	return out.String() + strings.Join(old[next:], "")
 }

@@ -39,24 +39,27 @@ func TestRealLongStalls(t *testing.T) {
 	playDropouts(t, newSilentLine(t, true))
 }
 
-// playDropouts silences a line for less than the token timeout, again and again, and follows the instruction.
+// playDropouts silences a line for less than the token timeout, again and again, and follows the instruction if
+// it has a setting. Often none helps, because knet takes the link down whatever the token timeout is.
 func playDropouts(t *testing.T, w *silentLine) {
 	const length = 2200 * time.Millisecond
 
 	// A dropout that comes close to a split has its page and its all-clear.
 	sent, rings := w.dropOut(6, length, 93*time.Second)
-	if count := len(w.Messages()); rings > 0 && (count == 0 || count > 3 || !strings.Contains(sent, "quorumwatch advise")) {
-		t.Errorf("%d messages, want one to three, with a cure", count)
+	if count := len(w.Messages()); rings > 0 && (count == 0 || count > 3) {
+		t.Errorf("%d messages, want one to three", count)
 	}
 	if rings == 0 {
 		t.Fatal("the dropouts have cost no token")
 	}
 
-	w.followInstruction()
-	w.Sleep(5 * time.Second)
+	if strings.Contains(sent, "quorumwatch advise") {
+		w.followInstruction()
+		w.Sleep(5 * time.Second)
 
-	if sent, rings := w.dropOut(4, length, 25*time.Second); !strings.Contains(sent, "[over]") || rings > 0 || w.Report(1).Standing.State != checker.Safe {
-		t.Error("want Safe, no new ring and the end of the alert")
+		if sent, rings := w.dropOut(4, length, 25*time.Second); !strings.Contains(sent, "[over]") || rings > 0 || w.Report(1).Standing.State != checker.Safe {
+			t.Error("want Safe, no new ring and the end of the alert")
+		}
 	}
 
 	if sent, _ := w.dropOut(1, 8*time.Second, 0); !strings.Contains(sent, "[critical]") {
