@@ -34,13 +34,13 @@ func joinedAt(f *Facts) (at time.Time) {
 	return at
 }
 
-// Newcomers returns the members that may still be waiting for the database.
+// Newcomers returns the members that may still be waiting for the database, or nil if this agent cannot tell them.
 func Newcomers(f *Facts) []checker.NodeRef {
 	joined := PeersWith(f, func(f *Facts, p *Peer) bool { return p.Member == checker.Yes && f.Within(p.State.JoinedAt, joinLasts) })
 
-	// To a node that joins a cluster, all other members are new.
+	// All other members are new to a node that joins, but also to an agent that has only just started or read a new nodelist.
 	if len(joined) > 1 && len(joined) == len(f.Daemon.Members)-1 {
-		return []checker.NodeRef{f.Ref(f.Local.ID)}
+		return nil
 	}
 
 	return joined
