@@ -22,7 +22,7 @@ func startDivertedRing(t *testing.T, ipv6 bool) divertedRing {
 	lab.Require(t)
 	tier.Nightly(t)
 	tier.RealTime(t)
-	tier.Needs(t, "nft")
+	tier.Needs(t, "/usr/sbin/nft")
 
 	l, err := lab.New(t.Context(), lab.Spec{
 		Sites: []lab.Site{{Name: "n", Nodes: 3}}, Links: 2, IPv6: ipv6, Load: true,
