@@ -42,7 +42,7 @@ func Members(r *checker.Report) (members []corosync.Member) {
 // Unapplied returns what the daemons of an agent's cluster do not run of a corosync.conf. Another version of the file is a
 // what-if question, to which that does not matter.
 func Unapplied(r *checker.Report, conf *corosync.Config) (u whatif.Unapplied) {
-	if r.Cluster.ConfigVersion != conf.Version {
+	if conf == nil || r.Cluster.ConfigVersion != conf.Version {
 		return u
 	}
 
