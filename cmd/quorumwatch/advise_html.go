@@ -15,7 +15,9 @@ p, li { max-width: 56em; margin-bottom: 6px; overflow-wrap: anywhere; }
 ol, ul { padding-left: 24px; }
 ul { list-style: disc; }
 ol { list-style: decimal; }
-th, td { padding: 5px 12px 5px 0; border-bottom: 1px solid var(--unk); text-align: left; vertical-align: top; overflow-wrap: anywhere; }
+th, td { padding: 5px 12px 5px 0; border-bottom: 1px solid var(--unk); text-align: left; vertical-align: top; }
+td:first-child { white-space: nowrap; }
+td:last-child { white-space: normal; }
 pre { margin: 4px 0 8px; white-space: pre-wrap; overflow-wrap: anywhere; }
 li, tr { break-inside: avoid; }
 h2 { break-after: avoid; }
