@@ -76,6 +76,9 @@ type ResetCost struct {
 	Stuck    int       `json:"stuck"`              // HA services that cannot start anywhere
 	Complete bool      `json:"complete,omitempty"` // guests and services are known, so that the counts are complete
 
+	// Conditional says that no node is known to keep quorum, without which HA restarts nothing.
+	Conditional bool `json:"conditional,omitempty"`
+
 	// Short counts further HA services that HA starts, but perhaps on a node with too little memory.
 	Short int `json:"short_of_memory,omitempty"`
 
@@ -84,8 +87,11 @@ type ResetCost struct {
 	ReplicaAge  Seconds `json:"replica_age,omitempty"`
 }
 
-// Caveats returns what follows the number of restarts: clauses about missing data and memory, each after a comma.
+// Caveats returns what follows the number of restarts: their condition, and clauses about missing data and memory.
 func (t ResetCost) Caveats() (text string) {
+	if t.Conditional && t.Restarts > 0 {
+		text = " if the other nodes keep quorum"
+	}
 	if t.FromReplica > 0 {
 		text += ", of which " + ReplicaClause(t.FromReplica, t.ReplicaAge.Duration())
 	}

@@ -66,6 +66,9 @@ func (in InstructionWords) onPaths() Wording {
 	paths := PathsText(in.Target)
 	switch in.Action {
 	case incident.ActionRepair:
+		if in.MayBeSwitch {
+			return step("repair %s", paths).help("If the other nodes report the same, check the switch")
+		}
 		return step("repair %s", paths)
 	case incident.ActionRepairOrDevice:
 		return step("repair %s, or this side's path to the QDevice", paths)
@@ -181,7 +184,7 @@ func (in InstructionWords) onNodes() Wording {
 	case incident.ActionFindCause:
 		return step(calm).help("To find the cause, see when the fault began: `quorumwatch incidents`")
 	case incident.ActionAwaitRing:
-		return step("wait and change nothing: Corosync needs a moment to use the repaired network")
+		return step("wait and change nothing: Corosync needs a moment to form a new ring")
 	case incident.ActionWatch:
 		return step("change nothing yet: the agents have not found the place of the fault").help("`quorumwatch top` shows all paths")
 	case incident.ActionAwaitHA:

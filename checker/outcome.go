@@ -17,7 +17,8 @@ type Outcome struct {
 	Keeps      []NodeRef   `json:"keeps"`      // nodes that keep (or have) quorum
 	Loses      []NodeRef   `json:"loses"`      // nodes that lose it
 
-	// Undecided are the nodes of which this node cannot know that: the quorum device decides, or the ring cannot agree.
+	// Undecided are the nodes of which this node cannot know that: the quorum device decides, the ring cannot agree, or
+	// this node hears nobody.
 	Undecided []NodeRef `json:"undecided,omitempty"`
 
 	Transitive   bool        `json:"transitive"`           // false: some nodes reach both sides; the ring cannot agree and re-forms again and again
@@ -131,6 +132,8 @@ func (o SidesText) clause(p Partition) string {
 	case p.WithDevice > 0:
 		return fmt.Sprintf("the QDevice decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",
 			s.Who.Name, p.WithDevice, o.Expected, p.Votes, o.Expected)
+	case p.Basis == BasisUnknown:
+		return "the quorum of " + s.Who.Name + " is unknown: they may have lost each other, too"
 	case p.Quorate && p.Votes > o.Expected: // Somebody has lowered the expected votes of this side.
 		return fmt.Sprintf("%s with %d votes", s, p.Votes)
 	case p.Quorate:

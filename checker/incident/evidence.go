@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
 // Evidence is the input of a Step: all observations at one instant.
@@ -114,6 +115,15 @@ type Symptom struct {
 	Loss     float64       // share of the round trips that are lost
 	Reason   string        // what explains it; "": unknown
 	Last     time.Time     // the newest lost packet, if the symptom outlasts that by minutes; zero: unknown
+
+	// Past is nil for a measured symptom. Otherwise the path is not measured now, and the symptom repeats its last measurement.
+	Past *PastVerdict
+}
+
+// PastVerdict is how a fault was judged when it was last measured.
+type PastVerdict struct {
+	Kind  policy.Kind
+	Level policy.Level
 }
 
 // settles returns how long it takes from the first symptom until all nodes have the same evidence. Nodes detect loss and delay at different

@@ -96,6 +96,9 @@ type Incident struct {
 	// Tolerated says that its Line lasts, and that Corosync tolerates it.
 	Tolerated bool `json:"tolerated,omitempty"`
 
+	// Unmeasured says that no probes show the fault now, so that the incident rests on its last measurement.
+	Unmeasured bool `json:"unmeasured,omitempty"`
+
 	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
 	Helped time.Time `json:"helped,omitzero"`
 
@@ -122,6 +125,7 @@ type Incident struct {
 	seen      []Path    // its bad paths since the agent started, sorted
 	part      *Part     // what is broken, if that is less than its Place
 	symptomAt time.Time // of its newest symptom; unlike Warned, losses of the ring and peers do not renew it
+	recalled  time.Time // of its newest symptom that only repeats the last measurement
 	caused    time.Time // of its newest symptom, apart from links that knet has down because of another cause
 	stalled   time.Time // of its newest symptom of a stall
 	stopped   time.Time // of the newest evidence that its Corosync does not run

@@ -30,6 +30,9 @@ type Instruction struct {
 	// Beside Running, they are those that do not answer.
 	MayBeOff []model.NodeRef `json:"may_be_off,omitempty"`
 
+	// MayBeSwitch says that this node has lost all others at once, as each node does when a switch fails.
+	MayBeSwitch bool `json:"may_be_switch,omitempty"`
+
 	// Fenced says that the nodes of ActionStartOrRepair have been fenced, so that they boot by themselves unless they are off.
 	Fenced bool `json:"fenced,omitempty"`
 

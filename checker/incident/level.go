@@ -172,7 +172,7 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		AllLinks:    i.Place.Link == AllLinks,
 		OnlyLink:    e.Links < 2,
 		LastSpare:   i.onLastSpare(e),
-		Repaired:    i.lineIsRepaired(e),
+		Repaired:    !i.recalled.Equal(e.Now) && i.lineIsRepaired(e),
 	}
 
 	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.

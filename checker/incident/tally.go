@@ -75,6 +75,11 @@ func with(nodes []uint32, node uint32) []uint32 {
 
 // count adds a symptom to the evidence.
 func (i *Incident) count(e *Evidence, passed time.Duration, x Symptom) {
+	if x.Past != nil {
+		i.keepVerdict(e.Now, passed, x)
+		return
+	}
+
 	now := e.Now
 	i.symptomAt = now
 	if x.Cause != Knet || i.Cause == Knet {

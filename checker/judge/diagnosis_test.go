@@ -65,7 +65,7 @@ func unsafeSituations() []situation {
 			change(s, func(in *checker.Input) { in.Status.Daemon, in.Status.Stale = corosync.DaemonStopped, true })
 			s.stride(20 * time.Second)
 		}},
-		{checker.DiagnosisRepaired, checker.NotSafe, checker.ReasonSplit, incident.ActionAwaitRing, "The network is back", func(s *scene) {
+		{checker.DiagnosisRepaired, checker.NotSafe, checker.ReasonSplit, incident.ActionAwaitRing, "All nodes answer again", func(s *scene) {
 			armed(s)
 			s.cutSite()
 			s.stride(15 * time.Second)

@@ -127,7 +127,7 @@ func TestMessagesOfForcedQuorum(t *testing.T) {
 
 	wantMessages(t, got,
 		`^new .* a1 will (probably )?lose quorum in \d s. a1 lost contact with a2, a3, b1 and b2 \| .*Do not run .pvecm expected`,
-		`^repeat .* a1 has no quorum. a2, a3, b1 and b2 probably keep running \| repair the network of a1. Do not run .pvecm expected`,
+		`^repeat .* a1 has no quorum. If a switch has failed, no node has quorum \| repair the network of a1. If the other nodes report the same, check the switch. Do not run .pvecm expected`,
 		`^worse .* a1 was forced to have quorum. Guests may run twice unless .* \| unless you know that a2, a3, b1 and b2 are off, switch a1 off now`,
 		`^update .recovering.* The cluster is whole again`,
 		`^over .* Quorum was forced for 2\d s: if the other side ran, guests may have run twice`)

@@ -134,8 +134,6 @@ func (s *situation) easedHeadline() facts.Headline {
 	waits := format.Textf("this state ends if things stay calm; %s", next.Status.Reason)
 
 	switch i := cmp.Or(s.eased, s.ended); {
-	case i.Cause == incident.Delay && describe.QueueOutOfSight(s.Facts, i): // Nobody knows that it is better.
-		return facts.Headline{Reason: i.Fault.Text, Detail: next.Status.Reason}
 	case s.goesOn(i):
 		return facts.Headline{Reason: i.Fault.Text, Detail: repairSoon(i)}.Noting(waits)
 	case s.lasting != nil:
@@ -164,9 +162,10 @@ func (s *situation) summing(clauses []format.Text) facts.Headline {
 	return h
 }
 
-// repairedHeadline says that the network is back, and what has yet to follow.
+// repairedHeadline says that all nodes answer again, and what has yet to follow. A node that has only booted looks the same
+// as a repaired network, so the headline claims no repair.
 func (s *situation) repairedHeadline() facts.Headline {
-	const back = "the network is back"
+	const back = "all nodes answer again"
 
 	f := s.Facts
 	if hasSides(f) && f.Split.Decided() {

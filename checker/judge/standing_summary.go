@@ -90,9 +90,10 @@ func nodesOf(partitions []checker.Partition, condition func(checker.Partition) b
 	return nodes
 }
 
-func anyPartition(checker.Partition) bool { return true }
-func isQuorate(p checker.Partition) bool  { return p.Quorate }
-func isObserved(p checker.Partition) bool { return p.Basis == checker.BasisObserved }
+func anyPartition(checker.Partition) bool    { return true }
+func isQuorate(p checker.Partition) bool     { return p.Quorate }
+func deviceDecides(p checker.Partition) bool { return p.WithDevice > 0 }
+func isObserved(p checker.Partition) bool    { return p.Basis == checker.BasisObserved }
 
 // warningClauses says who has lost whom, and what will become of this side.
 func warningClauses(f *facts.Facts) []format.Text {
@@ -254,6 +255,8 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 		return describe.FenceClauses(f, fences)[0]
 	case len(running.Nodes) > 0:
 		return checker.Statement{Who: facts.SubjectAfter(running, f, here), Verb: checker.KeepsRunning, Hedge: hedge}.Text()
+	case len(undecided.Nodes) > 0 && !slices.ContainsFunc(far, deviceDecides):
+		return format.TextOf("if a switch has failed, no node has quorum")
 	case len(undecided.Nodes) > 0:
 		return checker.Statement{Who: facts.SubjectAfter(undecided, f, here), Verb: checker.KeepsRunning, Hedge: checker.Possibly}.Text()
 	}

@@ -130,7 +130,7 @@ func TestIsolated(t *testing.T) {
 	if roots > 0 || len(s.last.Incidents) != 1 {
 		t.Errorf("%d findings without an incident, want one incident\n%s", roots, s.log())
 	}
-	want := "if this lasts: a1 will lose quorum (1 of 5, 3 needed); a2, a3, b1 and b2 will probably keep quorum with 4 of 5 votes"
+	want := "if this lasts: a1 will lose quorum (1 of 5, 3 needed); the quorum of a2, a3, b1 and b2 is unknown: they may have lost each other, too"
 	if o := s.last.Outcome; o == nil || o.Text.String() != want {
 		t.Errorf("outcome %+v, want %q", o, want)
 	}

@@ -64,7 +64,7 @@ func BadLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c.Account.add(incident.EffectUnsettled, format.TextOf("Corosync stalls for so long that HA may not renew its watchdogs, even with quorum"))
 
 	var queue incident.Queue
-	where := incident.Target{Kind: incident.TargetPath, Nodes: f.Refs([]uint32{path.A}), Across: f.Refs([]uint32{path.B}), Link: path.Link}
+	where := pathTarget(f, path)
 	for k := range open {
 		if i := &open[k]; slices.Contains(i.Among(f.Writes.TooBad), path) && len(i.Fault.Where.Nodes) > 0 {
 			where, queue = i.Fault.Where, i.Queue
@@ -97,6 +97,10 @@ func BadLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	c.instruction = relieve(f, where, queue, down, open)
 
 	return c
+}
+
+func pathTarget(f *facts.Facts, p incident.Path) incident.Target {
+	return incident.Target{Kind: incident.TargetPath, Nodes: f.Refs([]uint32{p.A}), Across: f.Refs([]uint32{p.B}), Link: p.Link}
 }
 
 // faultInUse describes a path of Writes.InUse, which lies at where.

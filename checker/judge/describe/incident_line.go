@@ -83,13 +83,28 @@ func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
 	hurts := f.Line().Hurts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
 	matters := hurts || policy.Packets(loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
 	whole := f.Split == nil && !facts.AwaitsRing(f) && len(facts.NonMembers(f)) == 0
-	repaired := f.Ago(i.Warned) > 0 || facts.CutEnded(f, i)
+	rejoined := i.Place.Link == incident.AllLinks && i.Alarmed() && !i.Silent // The loss itself may renew the evidence of the incident.
+	repaired := f.Ago(i.Warned) > 0 || facts.CutEnded(f, i) || rejoined
+	loses := loss.Lost >= period.EnoughLost && matters || lossBeforeCut(f, i) != nil
 
-	return loss.Lost >= period.EnoughLost && matters && whole && repaired
+	return loses && whole && repaired
+}
+
+// lossBeforeCut returns the fault that the paths of a cut had before it, until they have been measured again. It may be nil.
+func lossBeforeCut(f *facts.Facts, i *checker.Incident) *facts.LastSeen {
+	if l := f.LastSeenAt(i); l != nil && l.Cause.IsLossOrDelay() && i.HasKey(l.Key) {
+		return l
+	}
+
+	return nil
 }
 
 // LossAfterCut words that loss.
 func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
+	if l := lossBeforeCut(f, i); l != nil && lossAroundCut(f, i).Lost < period.EnoughLost {
+		return unmeasuredText(f, l, i.Fault.Where)
+	}
+
 	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(lossAroundCut(f, i).Ratio()))
 }
 

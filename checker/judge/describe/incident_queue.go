@@ -245,31 +245,6 @@ func detourFault(where incident.Target, longer time.Duration) incident.Fault {
 	return faultOf(where, words, words, checker.PathsText(where), format.RoundWait(checker.Seconds(longer)))
 }
 
-// outOfSightFault describes a queue that no agent measures any more.
-func outOfSightFault(q incident.Queue, where incident.Target) incident.Fault {
-	const words = "%s was %s, and may still be: no agent answers at its other end"
-
-	state := "slow"
-	if q.Loaded() {
-		state = "full"
-	}
-	return faultOf(where, words, words, checker.PathsText(where), state)
-}
-
-// QueueOutOfSight reports whether the queue of an incident has only seemed to end, because its far agents have stopped.
-func QueueOutOfSight(f *facts.Facts, i *checker.Incident) (found bool) {
-	for _, p := range f.Paths {
-		if !i.Place.Concerns(f.Edge(p)) {
-			continue
-		}
-		if !p.Unprobed() {
-			return false
-		}
-		found = found || p.State.FaultyAt.After(p.Since)
-	}
-	return found && !i.Queue.Full()
-}
-
 // BlameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
 // would speak of lost contact.
 func BlameQueue(f *facts.Facts, i *checker.Incident, clause format.Text) format.Text {

@@ -51,6 +51,9 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	if LossOutlastsCut(tell.Facts, i) {
 		a.Fault.Text = LossAfterCut(tell.Facts, i)
 	}
+	if l := tell.LastSeenAt(i); i.Unmeasured && l != nil && !over {
+		a.Fault.Text = unmeasuredText(tell.Facts, l, paths)
+	}
 	addRise(&a, i)
 
 	onPaths := !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown
@@ -171,8 +174,6 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return lossFault(i, where)
 	case cause == incident.Delay && !i.Queue.Full() && facts.AddedDistance(f, i) > 0:
 		return detourFault(where, facts.AddedDistance(f, i))
-	case cause == incident.Delay && QueueOutOfSight(f, i):
-		return outOfSightFault(i.Queue, where)
 	case incident.HeldUp(i):
 		return faultOf(where, "%s delays packets by up to %s", "%s delayed packets by up to %s", name, i.Verdict.Largest)
 	case cause == incident.Delay:

@@ -21,6 +21,8 @@ func (tell Describer) step(i *checker.Incident, paths incident.Target) incident.
 	lasts, divides := facts.FaultLasts(f, i), Divides(f, i)
 	returns := (facts.ExpectedBack(f, i) || i.Tolerated) && !divides
 
+	badPath, badLinkRemains := facts.BadLinkRemains(f)
+
 	switch own := OwnCountdown(f, i, tell.Open); {
 	case tell.keepsOff(i):
 		return ForcedInstruction(f)
@@ -38,6 +40,8 @@ func (tell Describer) step(i *checker.Incident, paths incident.Target) incident.
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	case i == DepartureIncident(f, tell.Open):
 		return tell.inTime(i, bringBack(f, facts.NonMembers(f), false))
+	case badLinkRemains && (repaired(f, i) || facts.CutEnded(f, i)): // The lost nodes answer again, but only because they have booted.
+		return workOn(f, pathActions[incident.Loss], pathTarget(f, badPath), tell.Open)
 	case lasts && repaired(f, i), divides && facts.CutEnded(f, i):
 		return afterRepair(f)
 	case divides:

@@ -61,8 +61,14 @@ func (tell Describer) splitAction(i *checker.Incident, paths incident.Target) (i
 		in = workOn(f, incident.ActionRepair, paths, tell.Open)
 	}
 	_, in.MayBeOff = byRunning(f, mayBeOff)
+	in.MayBeSwitch = in.Action == incident.ActionRepair && len(paths.Nodes) == 1 && slices.ContainsFunc(f.Split.Partitions, isUnheard)
 
 	return in
+}
+
+// isUnheard reports whether the quorum of other nodes is unknown because this node hears none of them.
+func isUnheard(p checker.Partition) bool {
+	return !p.Local && p.Basis == checker.BasisUnknown && p.WithDevice == 0
 }
 
 // needsEveryNode reports whether a side with quorum would lose it with one of its nodes.

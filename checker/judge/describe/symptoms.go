@@ -19,7 +19,7 @@ import (
 // StepIncidents turns the findings of this instant and the peers' bulletins into incidents. entry is the result of EntryKey.
 func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Finding, entry string) incident.State {
 	e := facts.Evidence(f, prev.Open)
-	e.Symptoms, e.Entry = withoutFenced(f, prev, symptoms(f, drafts)), entry
+	e.Symptoms, e.Entry = withLastSeen(f, prev.Open, withoutFenced(f, prev, symptoms(f, drafts))), entry
 
 	return prev.Step(e)
 }

@@ -20,6 +20,7 @@ func Evidence(f *Facts, open incident.Open) incident.Evidence {
 		Links:   len(f.In.Cluster.Links),
 		Quorate: f.Daemon.Quorate(),
 
+		LinkNumbers: f.linkNumbers(),
 		GapPasses:   f.CutAfter,
 		Reformed:    f.Ring.Repeats[0].Equal(f.Now),
 		BadLine:     f.Unrest.Line,
@@ -53,11 +54,16 @@ func Evidence(f *Facts, open incident.Open) incident.Evidence {
 	for i := range f.Nodes {
 		e.Nodes = append(e.Nodes, f.Nodes[i].ID)
 	}
-	for _, link := range f.In.Cluster.Links {
-		e.LinkNumbers = append(e.LinkNumbers, link.Number)
-	}
 
 	return e
+}
+
+func (f *Facts) linkNumbers() (numbers []int) {
+	for _, link := range f.In.Cluster.Links {
+		numbers = append(numbers, link.Number)
+	}
+
+	return numbers
 }
 
 // costs returns what the ring has lost since the last Step.

@@ -58,6 +58,7 @@ type Facts struct {
 	flaps        []flap
 	Grades       []grade
 	Damage       Damage
+	LastSeen     []LastSeen
 	lossInUse    lossInUse
 	Rebooting    []uint32 // See readRebooting.
 

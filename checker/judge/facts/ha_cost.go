@@ -81,6 +81,7 @@ func (m *haState) resetCost(f *Facts, fences []nodeFence) *checker.ResetCost {
 		return cost
 	}
 
+	cost.Conditional = len(o.Keeps) == 0
 	for _, move := range m.blast.blast.Moves {
 		if !move.Replica.IsZero() {
 			cost.FromReplica++

@@ -346,9 +346,20 @@ func farPartition(f *Facts, d Division, s Side, near []checker.Partition) checke
 		}
 		p.Quorate = v.Quorate
 		p.Basis = checker.BasisObserved
+	} else if hearsNobody(f, d) && len(s.Nodes) > 1 && p.Quorate {
+		// A dead switch looks the same from here as a fault of this node's own cable, and then no node has quorum.
+		p.Basis, p.Quorate = checker.BasisUnknown, false
+		p.Reason = "this node hears no other node, so it cannot tell whether they still reach each other"
 	}
 	p.Apart = s.apart
 	return p
+}
+
+// hearsNobody reports whether this node is alone on its side, and gets no packets from any other agent.
+func hearsNobody(f *Facts, d Division) bool {
+	heard := func(p *Peer) bool { return p.Heard && !p.Out || p.Direction() == checker.DirectionForward }
+
+	return len(d.Here) == 1 && !slices.ContainsFunc(f.Peers, heard)
 }
 
 // speaksFor returns a bulletin that shows the quorum of a far side: a new one, from a ring of exactly its nodes. There

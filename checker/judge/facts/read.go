@@ -65,6 +65,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Rebooting = readRebooting(f, prev.HA.Resets, prev.Incidents.Open)
 	f.Grades = readGrades(f)
 	f.Damage = damageOf(f.Grades)
+	next.LastSeen = readLastSeen(f, prev)
+	f.LastSeen = next.LastSeen
 	next.lossInUse = readLossInUse(f, prev)
 	f.lossInUse = next.lossInUse
 	f.FaultyLastLink, f.Relieved = readFaultyLastLink(f, prev.Incidents.Open), readRelieved(f)

@@ -62,6 +62,10 @@ func networkBack(f *Facts) bool {
 		return false
 	}
 
+	if _, remains := BadLinkRemains(f); remains {
+		return false
+	}
+
 	since := f.Ago(f.repair.at)
 	running := []uint32{f.Local.ID}
 	for _, p := range f.Peers {
@@ -90,6 +94,21 @@ func networkBack(f *Facts) bool {
 	slices.Sort(running)
 
 	return QuorateAsConfigured(f, running, f.Device != nil && f.ReachesDevice(f.Local.ID) == checker.Yes)
+}
+
+// BadLinkRemains returns a path that is too unreliable for HA, or was when it was last measured. A fenced node that boots
+// answers over such a path, too, so its return is no repair.
+func BadLinkRemains(f *Facts) (incident.Path, bool) {
+	if len(f.Writes.Last) > 0 {
+		return f.Writes.Last[0], true
+	}
+	for k := range f.LastSeen {
+		if l := &f.LastSeen[k]; l.Outdated() && len(l.TooBad) > 0 {
+			return l.TooBad[0], true
+		}
+	}
+
+	return incident.Path{}, false
 }
 
 // CutEnded reports whether the paths of a cut carry packets again. Its incident has symptoms for some seconds more.

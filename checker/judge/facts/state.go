@@ -38,6 +38,7 @@ type State struct {
 	Statuses  nodeStatuses `json:",omitzero"`
 
 	Protection protection `json:",omitzero"`
+	LastSeen   []LastSeen `json:",omitempty"`
 
 	// Forced is true if this side had a forced quorum. The agent stores it, so that it can report the end after a reboot.
 	Forced bool `json:",omitzero"`

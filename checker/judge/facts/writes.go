@@ -31,7 +31,7 @@ type haWrites struct {
 func readWrites(f *Facts, prev *haWrites) haWrites {
 	w := haWrites{stalling: readStalling(f, prev.stalling)}
 
-	var candidates []incident.Path
+	candidates := stillTooBad(f, prev.TooBad)
 	if answer := f.In.Writes; answer != nil && f.Ago(answer.At) <= writes.Window {
 		w.links = answer.Links
 		for _, link := range answer.Links {
@@ -39,7 +39,7 @@ func readWrites(f *Facts, prev *haWrites) haWrites {
 				candidates = append(candidates, incident.PathOf(x.From, x.To, x.Link))
 			}
 		}
-	} else if len(w.stalling) == 0 {
+	} else if len(w.stalling)+len(candidates) == 0 {
 		return haWrites{}
 	}
 

@@ -127,7 +127,9 @@ func (p *Player) End(f fault.Fault) {
 		case fault.AgentStalls:
 			n.Continue()
 		case fault.AgentOff:
-			n.StartAgent()
+			if n.HasPower() { // HA may have fenced the node meanwhile.
+				n.StartAgent()
+			}
 		case fault.Reboots, fault.PowerOff:
 			n.Boot()
 		case fault.CorosyncKilled, fault.CorosyncStopped:

@@ -103,7 +103,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{line, atA1(impair.Rule{Both: true, Loss: 0.3})}
 			},
-			says: `loses .*packets`, never: `whole cluster|stalled|network is back|a1 to nodes a2 and a3 loses \d\.\d %`,
+			says: `loses .*packets`, never: `whole cluster|stalled|all nodes answer again|a1 to nodes a2 and a3 loses \d\.\d %`,
 		},
 		{
 			name: "the sound link dies", sites: []int{2, 1}, links: 2, lasts: 150 * time.Second,

@@ -120,9 +120,14 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 }
 
 // saysGoesOn matches the words that say that a fault goes on, besides those of presentFault.
-var saysGoesOn = regexp.MustCompile(`(?i)has not ended|still (loses|has|delays|broken)|may still be|Corosync tolerates`)
+var saysGoesOn = regexp.MustCompile(`(?i)has not ended|still (loses|has|delays|broken)|last measured|Corosync tolerates`)
+
+// agentAway matches the note about a stopped agent, which is no fault of the cluster.
+var agentAway = regexp.MustCompile(`(?i)the agents? on [^.;]* (does|do) not answer`)
 
 func callsFaultPresent(text string) bool {
+	text = agentAway.ReplaceAllString(text, "")
+
 	return presentFault.MatchString(text) || saysGoesOn.MatchString(text)
 }
 

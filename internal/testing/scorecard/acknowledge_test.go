@@ -16,10 +16,17 @@ import (
 func direct(t *testing.T, c Case, act func(p *recorder, until func(time.Duration))) {
 	tier.NoRace(t)
 
-	r := record(t, c, func(p *recorder) { act(p, p.playUntil) })
-	if t.Failed() || testing.Verbose() {
-		t.Log(r.Story(true))
-	}
+	var r *Record
+	defer func() { // A failure ends the test inside of record.
+		if r != nil && (t.Failed() || testing.Verbose()) {
+			t.Log(r.Story(true))
+		}
+	}()
+
+	record(t, c, func(p *recorder) {
+		r = p.record
+		act(p, p.playUntil)
+	})
 }
 
 // statusOf returns what `quorumwatch status` prints, in one line.

@@ -95,14 +95,14 @@ func TestQueueOutOfSight(t *testing.T) {
 
 	direct(t, c, func(p *recorder, until func(time.Duration)) {
 		until(2 * time.Minute)
-		if headline := p.Nodes[0].Agent().Report().Standing.Headline.String(); !strings.Contains(headline, "may still be") {
-			p.t.Errorf("a1 says %q, want that the queue may still be full", headline)
+		if headline := p.Nodes[0].Agent().Report().Standing.Headline.String(); !strings.Contains(headline, "cannot be measured while no agent answers on b1") {
+			p.t.Errorf("a1 says %q, want that the queue is not measured", headline)
 		}
 
 		until(end)
 		sent := p.sent()
-		if len(sent) != 2 || !strings.Contains(sent[0].Subject, "they wait") || !strings.Contains(sent[1].Subject, "may still be") {
-			p.t.Errorf("the messages are %+v, want one about a full queue, and one that it may still be full", sent)
+		if len(sent) != 1 || !strings.Contains(sent[0].Subject, "they wait") {
+			p.t.Errorf("the messages are %+v, want one about a full queue, which stays open", sent)
 		}
 	})
 }
