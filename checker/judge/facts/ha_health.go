@@ -85,10 +85,17 @@ func (w *HAWait) patience() time.Duration {
 	return guestStuckAfter
 }
 
+// mayWrite reports whether the cluster lets HA's services write to /etc/pve. If not, their silence says nothing about them.
+func mayWrite(f *Facts) bool {
+	hasQuorum := f.In.Proxmox.Quorate == checker.Yes && !LacksQuorum(f)
+
+	return hasQuorum && !f.Ring.Forming && !f.Unrest.blocksWrites()
+}
+
 // readHAHealth continues the waits with each new reading of HA's status.
 func readHAHealth(f *Facts, prev haHealth) haHealth {
 	pve := &f.In.Proxmox
-	if !pve.Known(proxmox.PartHA) || pve.Quorate != checker.Yes || LacksQuorum(f) || f.Ring.Forming || f.Unrest.blocksWrites() {
+	if !pve.Known(proxmox.PartHA) || !mayWrite(f) {
 		return prev.blinded()
 	}
 
