@@ -46,6 +46,9 @@ type Evidence struct {
 	// nil, a path without a Symptom carries them when its Pair does.
 	Carried func(Path) time.Time
 
+	// Measured reports whether the agents at both ends of a path run. If it is nil, all do.
+	Measured func(Path) bool
+
 	// IsLastSpare reports whether HA is armed, and at most one other link works between the ends of a path. It may be nil.
 	IsLastSpare func(Path) bool
 

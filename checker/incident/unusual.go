@@ -107,6 +107,10 @@ func (s *State) placeUnusual(e *Evidence) {
 			continue
 		}
 
+		if e.Measured != nil && i.Cause.IsLossOrDelay() && !slices.ContainsFunc(i.seenPaths(), e.Measured) { // Nobody can see it return.
+			continue
+		}
+
 		i.Unusual, i.pastUnusual = nil, i.Unusual
 		if i.Cause.IsLossOrDelay() {
 			i.Warned = e.Now

@@ -14,7 +14,8 @@ type deviceState struct {
 	Node    uint32
 	Problem checker.DeviceProblem
 	Since   time.Time
-	Seen    time.Time `json:"-"` // Since when this agent has seen the problem without a break.
+	Loss    float64   `json:",omitempty"` // The packet loss to the server that the agent of a peer has last reported.
+	Seen    time.Time `json:"-"`          // Since when this agent has seen the problem without a break.
 	waiting time.Time // Since when the node has lacked connection or vote for no known reason.
 }
 

@@ -51,7 +51,23 @@ func deviceNode(f *Facts, m *deviceState) checker.DeviceNode {
 		return checker.DeviceNode{}
 	}
 
-	return judgeDevice(f, m, countedDeviceNode(f, m.Node), tcpprobe.Path{})
+	return unreportedDeviceNode(f, m)
+}
+
+// unreportedDeviceNode judges a member whose agent does not answer. Its row in votequorum shows neither packet loss on the
+// path to the server nor failing heuristics, so the last report of these stays.
+func unreportedDeviceNode(f *Facts, m *deviceState) checker.DeviceNode {
+	n := countedDeviceNode(f, m.Node)
+	if m.Problem == checker.DeviceHeuristics {
+		n.Heuristics = checker.No
+	}
+
+	var path tcpprobe.Path
+	if m.Problem == checker.DeviceLossy {
+		path = tcpprobe.Path{State: tcpprobe.Open, Lossy: true, Loss: m.Loss}
+	}
+
+	return judgeDevice(f, m, n, path)
 }
 
 // ownDeviceNode judges this node.
@@ -216,6 +232,10 @@ func reportedDeviceNode(f *Facts, m *deviceState, v *checker.PeerView) checker.D
 	}
 	if b.HeardAgo >= 0 {
 		n.Heard = v.At.Add(-b.HeardAgo - deviceNewsLag)
+	}
+
+	if m.Loss = 0; n.Path == checker.PathDegraded {
+		m.Loss = n.LossRatio
 	}
 
 	since := v.At.Add(-b.ProblemFor)

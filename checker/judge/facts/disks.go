@@ -9,8 +9,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// readDisks returns the system disks that have a fault: this node's, and those in current bulletins.
-func readDisks(f *Facts) (disks []checker.NodeDisk) {
+// readDisks returns the system disks that have a fault: this node's, and those in current bulletins. A frozen disk
+// can silence the agent of its node, so a disk of the last Step keeps its fault until that agent reports again.
+func readDisks(f *Facts, prev []checker.NodeDisk) (disks []checker.NodeDisk) {
 	if own := ownDisk(f); own.Fault != "" && f.Local.ID != 0 {
 		disks = append(disks, checker.NodeDisk{Node: f.Ref(f.Local.ID), Disk: own})
 	}
@@ -18,6 +19,11 @@ func readDisks(f *Facts) (disks []checker.NodeDisk) {
 	for _, v := range f.Views {
 		if fault := numbered(checker.DiskFaults, v.Disk.Fault); fault != "" && f.Node(v.Node) != nil && f.Current(v) {
 			disks = append(disks, checker.NodeDisk{Node: f.Ref(v.Node), Disk: checker.Disk{Fault: fault, Free: v.Disk.Free}})
+		}
+	}
+	for _, d := range prev {
+		if p := f.Peer(d.Node.ID); len(f.Nodes) == 0 || p != nil && !f.Current(p.View) {
+			disks = append(disks, d)
 		}
 	}
 	slices.SortFunc(disks, func(a, b checker.NodeDisk) int { return strings.Compare(a.Node.Name, b.Node.Name) })

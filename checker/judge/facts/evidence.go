@@ -46,6 +46,7 @@ func Evidence(f *Facts, open incident.Open) incident.Evidence {
 		Rebooting:   f.Rebooting,
 		Pair:        f.Pair,
 		Carried:     f.Carried,
+		Measured:    f.measures,
 		FullPorts:   f.FullPorts,
 		IsLastSpare: f.isLastSpare,
 		Outlook:     f.outlook,

@@ -13,6 +13,7 @@ import (
 // A node tells its peers about its cabling, so that all of them give the same answers.
 
 // cablingKeptFor is how long the cabling of a silent node counts. Its last word often explains the silence.
+// A faulty port counts until its node reports the repair.
 const cablingKeptFor = 10 * time.Minute
 
 // readMachines returns the nodes whose cabling is known, by id.
@@ -22,7 +23,8 @@ func readMachines(f *Facts) (all []checker.Machine) {
 	}
 
 	for _, v := range f.Views {
-		if v.Cabling.Known && f.Node(v.Node) != nil && f.Ago(v.At) < cablingKeptFor {
+		kept := f.Ago(v.At) < cablingKeptFor || len(v.Cabling.Faults) > 0
+		if v.Cabling.Known && f.Node(v.Node) != nil && kept {
 			all = append(all, statedMachine(f.Ref(v.Node), &v.Cabling))
 		}
 	}

@@ -71,7 +71,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.lossInUse = next.lossInUse
 	f.FaultyLastLink, f.Relieved = readFaultyLastLink(f, prev.Incidents.Open), readRelieved(f)
 
-	f.Machines, f.Disks = readMachines(f), readDisks(f)
+	f.Machines, f.Disks = readMachines(f), readDisks(f, prev.Disks)
+	next.Disks = f.Disks
 	f.Unrest = readUnrest(f, prev)
 
 	next.Statuses = readStatuses(f, prev.Statuses)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
@@ -37,8 +38,9 @@ type State struct {
 	Health    haHealth     `json:",omitzero"`
 	Statuses  nodeStatuses `json:",omitzero"`
 
-	Protection protection `json:",omitzero"`
-	LastSeen   []LastSeen `json:",omitempty"`
+	Protection protection         `json:",omitzero"`
+	LastSeen   []LastSeen         `json:",omitempty"`
+	Disks      []checker.NodeDisk `json:",omitempty"`
 
 	// Forced is true if this side had a forced quorum. The agent stores it, so that it can report the end after a reboot.
 	Forced bool `json:",omitzero"`
