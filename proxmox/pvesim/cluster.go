@@ -51,6 +51,8 @@ type Cluster struct {
 	closed  bool
 	muted   bool // it logs nothing, because a replay supplies the lines
 
+	disarm bool // An administrator has asked the manager to disarm HA.
+
 	unmanaged     []guest
 	down          map[int]bool // guests that have gone down with their node, and have not started again
 	guestsStopped time.Time    // from then on pvestatd reports all guests as stopped; zero: never
@@ -158,6 +160,7 @@ type database struct {
 	locks    []lock // of the nodes by id; 0 is the manager's
 	lrms     []lrmStatus
 	master   string
+	disarm   string // "disarming" or "disarmed"; "" while HA is armed
 	managed  time.Time
 	nodes    []nodeStatus
 	services []guest

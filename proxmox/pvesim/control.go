@@ -73,6 +73,10 @@ func (c *Cluster) Stop(id uint32, s Service) {
 	})
 }
 
+// SetDisarmed does what `ha-manager crm-command disarm-ha freeze` does, or with false what `arm-ha` does. The manager follows in
+// its next round.
+func (c *Cluster) SetDisarmed(disarmed bool) { c.do(func() { c.disarm = disarmed }) }
+
 // ShutDownLRM stops the LRM of a node that is being switched off, so that HA will recover its guests.
 func (c *Cluster) ShutDownLRM(id uint32) { c.on(id, func(n *node) { c.stopLRM(n, "shutdown") }) }
 

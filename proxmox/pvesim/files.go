@@ -140,9 +140,11 @@ func (c *Cluster) haFiles(m fstest.MapFS, db *database) {
 		services[fmt.Sprint("vm:", v.ID)] = object{"node": c.node(v.Node).Name, "state": v.state}
 	}
 
-	m["etc/pve/ha/manager_status"] = jsonFile(object{
-		"master_node": db.master, "timestamp": db.managed.Unix(), "node_status": nodes, "service_status": services,
-	})
+	status := object{"master_node": db.master, "timestamp": db.managed.Unix(), "node_status": nodes, "service_status": services}
+	if db.disarm != "" {
+		status["disarm"] = object{"mode": "freeze", "state": db.disarm}
+	}
+	m["etc/pve/ha/manager_status"] = jsonFile(status)
 	if at := db.locks[managerLock].at; !at.IsZero() {
 		m[locks+"ha_manager_lock"] = directory(at)
 	}

@@ -89,12 +89,18 @@ func (c *Cluster) retries(d *haDaemon) bool {
 	return c.now.Sub(d.trying) < haRetry
 }
 
-// release closes a daemon's watchdog, releases its lock and ends it.
+// release closes a daemon's watchdog, and releases its lock.
 func (c *Cluster) release(d *haDaemon, which uint32) {
 	if d.hasLock {
 		c.setLock(which, lock{})
 	}
-	d.run, d.fed, d.hasLock = notRunning, time.Time{}, false
+	d.fed, d.hasLock = time.Time{}, false
+}
+
+// end lets a daemon exit cleanly.
+func (c *Cluster) end(d *haDaemon, which uint32) {
+	c.release(d, which)
+	d.run = notRunning
 }
 
 // has reports whether a node has a service in that state.
@@ -109,6 +115,13 @@ func (c *Cluster) stepLRM(n *node) {
 		return
 	}
 
+	switch {
+	case d.mode == "active" && n.db.disarm != "":
+		d.mode = "disarm"
+	case d.mode == "disarm" && n.db.disarm == "":
+		d.mode = "active"
+	}
+
 	fenced := n.db.nodes[n.ID].state == "fence"
 	switch {
 	case d.state == lrmActive && !fenced && !c.renew(n, d, n.ID):
@@ -118,6 +131,9 @@ func (c *Cluster) stepLRM(n *node) {
 		d.state = lrmLost
 	case d.state == lrmActive && fenced:
 		d.state = lrmLost
+	case d.state == lrmActive && d.mode == "disarm":
+		c.release(d, n.ID)
+		d.state = lrmIdle
 	case d.state == lrmLost && !fenced && c.renew(n, d, n.ID):
 		d.state = lrmActive
 	case d.state == lrmIdle && !fenced && d.mode == "active" && n.db.has(n.ID, "started") && c.renew(n, d, n.ID):
@@ -135,7 +151,7 @@ func (c *Cluster) stepLRM(n *node) {
 	done := d.mode == "shutdown" || d.mode == "restart" && (d.state == lrmIdle || !n.db.has(n.ID, "started"))
 	switch {
 	case done && d.state != lrmLost:
-		c.release(d, n.ID)
+		c.end(d, n.ID)
 	case d.state == lrmActive:
 		c.sleep(d, Round)
 	default:
@@ -166,12 +182,14 @@ func (c *Cluster) stepCRM(n *node) {
 
 	switch {
 	case d.mode == "shutdown":
-		c.release(d, managerLock)
+		c.end(d, managerLock)
 	case !n.db.has(n.ID, "fence") && len(n.db.services) > 0 && c.renew(n, d, managerLock):
 		if d.state != crmMaster {
 			d.state, d.masterSince = crmMaster, c.now
 		}
-		c.manage(n)
+		if c.manage(n); c.shared.disarm == "disarmed" { // The manager keeps its lock, but closes its watchdog.
+			d.fed = time.Time{}
+		}
 		d.status = messages{fileMessages, c.now}
 		c.sleep(d, Round)
 	case d.state == crmMaster && c.retries(d):
@@ -186,6 +204,7 @@ func (c *Cluster) manage(manager *node) {
 	db := &c.shared
 	db.master, db.managed = manager.Name, c.now
 	db.nodes, db.services = slices.Clone(db.nodes), slices.Clone(db.services)
+	c.followDisarming(manager)
 
 	for _, n := range c.nodes {
 		status := &db.nodes[n.ID]
@@ -207,11 +226,26 @@ func (c *Cluster) manage(manager *node) {
 
 		switch {
 		case status.state == "fence":
-		case mode == "restart":
+		case mode == "restart", db.disarm != "":
 			db.setState(n.ID, func(guest) string { return "freeze" })
 		case online:
 			db.setState(n.ID, guest.wanted)
 		}
+	}
+}
+
+// followDisarming sets the state of the disarming, as HA/Manager.pm handle_disarm does.
+func (c *Cluster) followDisarming(manager *node) {
+	db := &c.shared
+	armed := func(id uint32) bool { return db.lrms[id].mode != "disarm" }
+
+	switch {
+	case !c.disarm:
+		db.disarm = ""
+	case db.disarm == "":
+		db.disarm = "disarming"
+	case !slices.ContainsFunc(manager.online, armed):
+		db.disarm = "disarmed"
 	}
 }
 

@@ -46,7 +46,7 @@ func (c *Cluster) Follow(id uint32, e logs.Event) {
 		case e.Program == n.crm.program && says("starting server"):
 			c.start(&n.crm, crmSlave)
 		case e.Program == n.crm.program:
-			c.release(&n.crm, managerLock)
+			c.end(&n.crm, managerLock)
 		case e.Program == n.lrm.program:
 			c.followLRM(n, e)
 		}
@@ -73,9 +73,9 @@ func (c *Cluster) followLRM(n *node, e logs.Event) {
 		c.writeStatus(n)
 		c.sleep(d, Round)
 	case says("watchdog closed") && d.mode == "active": // disarmed, or in maintenance: it stays idle
-		c.release(d, n.ID)
+		c.end(d, n.ID)
 		d.run, d.state, d.mode = running, lrmIdle, "disarm"
 	case says("watchdog closed"):
-		c.release(d, n.ID)
+		c.end(d, n.ID)
 	}
 }

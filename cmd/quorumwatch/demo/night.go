@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
 
 // This file has the tour that plays one bad night twice: first nobody acts on the alert, and then somebody does.
@@ -34,9 +33,9 @@ func nightSteps() []step {
 		{text: "first night: link 1 fails too, and nobody is awake", fault: last, until: (*Demo).hasFenced, stays: 15 * time.Second},
 		{text: "in the morning the links are repaired, and HA starts the guests of any fenced node again", until: (*Demo).isSafe, stays: 5 * time.Second},
 		{text: "second night: link 0 to site b loses 12 % of the packets again", fault: lossy, until: (*Demo).advisesDisarming, stays: 10 * time.Second},
-		{text: "second night: the administrator disarms HA while link 1 still works, as the status says", fault: lossy, begin: (*Demo).disarmHA, stays: 40 * time.Second},
+		{text: "second night: the administrator disarms HA while link 1 still works, as the status says", fault: lossy, begin: (*Demo).disarmHA, until: (*Demo).isDisarmed, stays: 15 * time.Second},
 		{text: "second night: link 1 fails too. Writes to /etc/pve stall, but no node is fenced and the guests keep running", fault: last, stays: 2 * time.Minute},
-		{text: "the links are repaired, and the administrator arms HA again. The tour is over, and the Month has both nights", begin: (*Demo).armHA},
+		{text: "the links are repaired, and the administrator arms HA again. The tour is over, and the 30-day report shows both nights", begin: (*Demo).armHA},
 	}
 }
 
@@ -51,19 +50,17 @@ func (d *Demo) advisesDisarming() bool {
 	return r != nil && r.Standing != nil && r.Standing.Instruction.Disarm
 }
 
-// disarmHA stops the LRM and the CRM on all nodes.
 func (d *Demo) disarmHA() error {
-	for _, n := range d.cluster.Nodes {
-		d.cluster.Proxmox.Stop(n.ID, pvesim.LRM)
-		d.cluster.Proxmox.Stop(n.ID, pvesim.CRM)
-	}
+	d.cluster.Proxmox.SetDisarmed(true)
 	return nil
 }
 
-// armHA starts them again.
 func (d *Demo) armHA() error {
-	for _, n := range d.cluster.Nodes {
-		d.cluster.Proxmox.Start(n.ID, pvesim.CRM, pvesim.LRM)
-	}
+	d.cluster.Proxmox.SetDisarmed(false)
 	return nil
+}
+
+// isDisarmed reports whether no node has an open watchdog.
+func (d *Demo) isDisarmed() bool {
+	return !slices.ContainsFunc(d.cluster.Nodes, func(n *simulation.Node) bool { return !d.cluster.Proxmox.State(n.ID).Renewed.IsZero() })
 }
