@@ -38,6 +38,7 @@ type LastSeen struct {
 	// partialAt is when one of the paths in TooBad was last not measured. The model of the writes then judges too few paths.
 	partialAt time.Time
 
+	tooBadAt   time.Time // when TooBad was last confirmed
 	followedAt time.Time // It is zero for a value that was read from the state file.
 }
 
@@ -86,7 +87,14 @@ func (l *LastSeen) isOf(i *checker.Incident) bool { return l.Cause == i.Cause &&
 
 // update takes the present measurement from the incident of the fault.
 func (l *LastSeen) update(f *Facts, i *checker.Incident, tooBad []incident.Path) {
-	l.Paths, l.TooBad = i.BadPaths(f.linkNumbers()), i.Among(tooBad)
+	// A path to a node that has just been fenced leaves that list a moment before the silence of its agent is noticed.
+	if own := i.Among(tooBad); len(own) > 0 {
+		l.TooBad, l.tooBadAt = own, f.Now
+	} else if !f.Within(l.tooBadAt, EvidenceFor) {
+		l.TooBad = nil
+	}
+
+	l.Paths = i.BadPaths(f.linkNumbers())
 	l.Kind, l.Level, l.Loss = i.Verdict.Kind, min(i.Verdict.ActiveLevel, policy.Costly), i.Figure.Loss.Ratio()
 }
 

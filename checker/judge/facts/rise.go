@@ -75,11 +75,17 @@ func (p *Path) followBaseline(f *Facts, peer *Peer) {
 		p.State.Baseline = new(b.Accepted())
 	case f.Ago(b.Sampled) >= policy.SampleEvery && !stallExplains(f, peer, trips):
 		p.State.Baseline = new(b.Add(f.Now, sample, limit, p.inUse(f, peer)))
-	case b.Rise.Raised && p.QueueDrained(f):
+	case b.Rise.Raised && (p.QueueDrained(f) || p.justResumed(f)):
 		if next, ok := b.Returned(sample, limit); ok {
 			p.State.Baseline = &next
 		}
 	}
+}
+
+// justResumed reports whether the path has been measured for less than a minute since a start of this agent or a downtime.
+// Its rise then rests on older samples, and may have been repaired meanwhile.
+func (p *Path) justResumed(f *Facts) bool {
+	return f.Within(f.Started, time.Minute) || f.Within(p.State.Recovered, time.Minute)
 }
 
 // stallExplains reports whether a host at either end has stalled for as long as the slow round trips took, while the
