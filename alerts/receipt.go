@@ -16,6 +16,9 @@ type Receipt struct {
 	// again, because it would then arrive twice, and it does not count as delivered.
 	HandedOver bool
 
+	// Skipped means that the receiver had no use for the message, and has sent it to nobody.
+	Skipped bool
+
 	// Open means that the receiver shows an alert until it gets the end of the incident. If the message was about an
 	// incident that had already ended, the end follows a little later, so that the alert has time to reach a person.
 	Open bool
@@ -23,6 +26,9 @@ type Receipt struct {
 	Detail   string // where the message went, for people; "": there is nothing to add
 	Failures string // which recipients did not get it and why, while others did; "": none
 }
+
+// Confirmed reports whether the receiver has confirmed that it got the message.
+func (r Receipt) Confirmed() bool { return !r.HandedOver && !r.Skipped }
 
 // Deliverer is a Notifier that knows more about a message than whether it was refused.
 type Deliverer interface {

@@ -177,6 +177,8 @@ func (r *Receiver) send(ctx context.Context, d due) {
 	switch {
 	case err != nil:
 		log.Warn().Err(err).Msg("message not delivered, will retry")
+	case receipt.Skipped:
+		log.Info().Str("detail", receipt.Detail).Msg("message not wanted by the receiver")
 	case receipt.HandedOver:
 		log.Info().Str("detail", receipt.Detail).Msg("message handed over; its delivery is not confirmed")
 	case receipt.Detail != "":
@@ -206,6 +208,11 @@ func (r *Receiver) record(now time.Time, d due, receipt Receipt, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer r.show(now)
+
+	if receipt.Skipped {
+		r.ledger.told(now, d, receipt)
+		return
+	}
 
 	r.err = err
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 // output is the output of the program on the node.
 type output struct {
-	Targets   []string          // all targets that have the message, or should have it if Proxmox VE logs no result
+	Targets   []string          // all targets that have the message, or should have it if this version logs no results
 	Delivered []string          // those that have confirmed it
 	Queued    []string          // those that have put it into the mail queue of the node
 	Failed    map[string]string // the reason of each target that failed
@@ -32,7 +32,7 @@ func (a output) receipt() (alerts.Receipt, error) {
 	case a.Error != "":
 		return alerts.Receipt{}, a.err()
 	case a.Unwanted:
-		return alerts.Receipt{Detail: "no matcher takes the severity info, so this good news is left out"}, nil
+		return alerts.Receipt{Skipped: true, Detail: "no matcher takes the severity info, so this good news is left out"}, nil
 	case len(a.Delivered) > 0:
 		r.Detail = "delivered to " + list(a.Delivered)
 		if len(a.Queued) > 0 {

@@ -133,9 +133,9 @@ func TestResults(t *testing.T) {
 			scene: routed("", "hook", "mail-to-root"),
 			want:  alerts.Receipt{HandedOver: true, Detail: queue, Failures: hook},
 		},
-		"no log": {
-			scene: routed(`"log": "none",`, "hook"),
-			want:  alerts.Receipt{HandedOver: true, Detail: "Proxmox VE sends it to hook, and has not logged the result"},
+		"no log in a version that may log only to the journal": {
+			scene: routed(`"log": "none", "version": "8.2",`, "chat"),
+			want:  alerts.Receipt{HandedOver: true, Detail: "Proxmox VE sends it to chat, and has not logged the result"},
 		},
 		"in office hours": {
 			scene: `{"matchers": [{"match-calendar": ["8-17"], "target": ["chat"]}], "matched": ["chat"], ` + targets + `}`,
@@ -202,15 +202,53 @@ func TestOldVersions(t *testing.T) {
 	}
 }
 
-// TestRoutes checks that Proxmox VE gets every notification. If it logs nothing, root@pam gets mail unless a matcher
-// certainly sends the message to a target.
+// TestNoResultLogged checks that root@pam gets mail if a version that logs each result has logged none, whatever its
+// matchers seem to say.
+func TestNoResultLogged(t *testing.T) {
+	for matcher, problem := range map[string]string{
+		`{"target": ["chat"]}`: "it has logged no result for any target",
+		expression(backups):    "no matcher sends it to an enabled target",
+	} {
+		n := newNode(t, `{"matchers": [`+matcher+`], `+targets+`}`, true)
+		got, err := n.Deliver(t.Context(), alertstest.Firing())
+		n.end()
+
+		if err != nil || !strings.HasSuffix(got.Detail, problem) || n.read("mail") == "" {
+			t.Errorf("%s: got %+v, error %v, mail %q", matcher, got, err, n.read("mail"))
+		}
+	}
+}
+
+// These are nodes of the expression of a matcher, as Proxmox VE 9.3 stores them.
+const (
+	backups     = `{"match": {"type": "field", "field": "type", "values": ["vzdump"]}}`
+	ours        = `{"match": {"type": "field", "field": "type", "values": ["fencing", "quorumwatch"]}}`
+	serious     = `{"match": {"type": "severity", "severities": ["warning", "error"]}}`
+	officeHours = `{"match": {"type": "calendar", "schedule": "mon..fri 9-17"}}`
+	lunchtime   = `{"match": {"type": "calendar", "schedule": "12-13"}}`
+)
+
+// expression returns a matcher with this expression and the target chat.
+func expression(text string) string {
+	quoted, _ := json.Marshal(text)
+	return `{"expression": ` + string(quoted) + `, "target": ["chat"]}`
+}
+
+func combine(operator string, nodes ...string) string {
+	return `{"` + operator + `": [` + strings.Join(nodes, ",") + `]}`
+}
+
+func not(node string) string { return `{"not": ` + node + `}` }
+
+// TestRoutes checks that Proxmox VE gets every notification. If an old version logs nothing, root@pam gets mail unless a
+// matcher certainly sends the message to a target.
 func TestRoutes(t *testing.T) {
 	for name, test := range map[string]struct{ matchers, route string }{
 		"default":       {`{"mode": "all", "target": ["mail-to-root"]}`, "mail-to-root"},
 		"two":           {`{"target": ["mail-to-root"]}, {"target": ["chat", "mail-to-root"]}`, "chat, mail-to-root"},
 		"severity":      {`{"match-severity": ["warning,error"], "target": ["chat"]}`, "chat"},
 		"less severe":   {`{"match-severity": ["info", "notice"], "target": ["chat"]}`, ""},
-		"field":         {`{"match-field": ["exact:type=fencing,quorumwatch", "regex:hostname=^pve"], "target": ["chat"]}`, "chat"},
+		"field":         {`{"match-field": ["exact:type=fencing,quorumwatch", "regex:hostname=^.+$"], "target": ["chat"]}`, "chat"},
 		"other field":   {`{"match-field": ["exact:type=vzdump"], "target": ["chat"]}`, ""},
 		"missing field": {`{"match-field": ["regex:job-id=.*"], "target": ["chat"]}`, ""},
 		"any":           {`{"mode": "any", "match-field": ["exact:type=vzdump"], "match-severity": ["error"], "target": ["chat"]}`, "chat"},
@@ -220,10 +258,28 @@ func TestRoutes(t *testing.T) {
 		"office hours":  {`{"match-calendar": ["mon..fri 8-17"], "target": ["chat"]}`, ""},
 		"or at night":   {`{"mode": "any", "match-calendar": ["0-6"], "match-severity": ["error"], "target": ["chat"]}`, "chat"},
 		"none":          {``, ""},
+
+		"expression for backups":    {expression(backups), ""},
+		"all of":                    {expression(combine("all-of", ours, serious, not(backups))), "chat"},
+		"any of":                    {expression(combine("any-of", officeHours, serious)), "chat"},
+		"any of nothing":            {expression(combine("any-of")), ""},
+		"one of":                    {expression(combine("one-of", backups, serious)), "chat"},
+		"two of":                    {expression(combine("one-of", ours, serious)), ""},
+		"one or two of":             {expression(combine("one-of", ours, officeHours)), ""},
+		"two calendars":             {expression(combine("any-of", officeHours, not(lunchtime))), ""},
+		"always":                    {expression(`{"constant": true}`), "chat"},
+		"never":                     {expression(`{"constant": false}`), ""},
+		"regular expression":        {expression(`{"match": {"type": "field", "field": "type", "regex": "^quorum"}}`), "chat"},
+		"bad regular expression":    {expression(not(`{"match": {"type": "field", "field": "type", "regex": "("}}`)), ""},
+		"match of a later version":  {expression(not(`{"match": {"type": "weather"}}`)), ""},
+		"node of a later version":   {expression(not(combine("two-of", ours))), ""},
+		"option of a later version": {`{"script": "false", "target": ["chat"]}`, ""},
+		"wrong type":                {expression(`{"all-of": 7}`), ""},
+		"no JSON":                   {expression(`{"all-of`), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			n := newNode(t, `{"matchers": [`+test.matchers+`], `+targets+`}`, true)
+			n := newNode(t, `{"version": "8.2", "matchers": [`+test.matchers+`], `+targets+`}`, true)
 			if _, err := n.Notify(t.Context(), alertstest.Firing()); err != nil {
 				t.Fatal(err)
 			}
@@ -247,7 +303,7 @@ func TestRoutes(t *testing.T) {
 
 // TestContent checks the data that Proxmox VE gets, and the output of its templates.
 func TestContent(t *testing.T) {
-	n := newNode(t, `{"matchers": [{"target": ["chat"]}], `+targets+`}`, false)
+	n := newNode(t, routed("", "chat"), false)
 	over := alertstest.Resolved()
 	if _, err := n.Notify(t.Context(), over); err != nil {
 		t.Fatal(err)
@@ -296,15 +352,22 @@ func TestGoodNews(t *testing.T) {
 	}{
 		"page":                        {all, alertstest.Firing(), "error"},
 		"all-clear":                   {all, allClear, "info"},
-		"all-clear that nobody takes": {errors, allClear, "info"},
+		"all-clear, for a pager":      {errors, allClear, "info"},
 		"end of a split":              {all, reunion, "info"},
 		"end":                         {all, alertstest.Resolved(), "info"},
 		"end, with two matchers":      {errors + "," + infos, alertstest.Resolved(), "info"},
 		"end, for a pager":            {errors, alertstest.Resolved(), "error"},
 		"end, for a pager by day":     {all + "," + byDay, alertstest.Resolved(), "error"},
 		"end of what nobody heard of": {all, missed, "error"},
+
+		"end, for an expression with severities": {expression(serious), alertstest.Resolved(), "error"},
+		"end, for an expression with a calendar": {expression(combine("all-of", ours, officeHours)), alertstest.Resolved(), "info"},
+		"end, for a pager except at lunchtime": {
+			expression(combine("all-of", serious, officeHours, not(lunchtime))), alertstest.Resolved(), "error",
+		},
+		"end, for an expression of a later version": {expression(`{"later": 1}`), alertstest.Resolved(), "error"},
 	} {
-		n := newNode(t, `{"matchers": [`+test.matchers+`], `+targets+`}`, true)
+		n := newNode(t, `{"matchers": [`+test.matchers+`], "matched": ["chat"], `+targets+`}`, true)
 		_, err := n.Notify(t.Context(), test.note)
 		n.end()
 
@@ -312,6 +375,36 @@ func TestGoodNews(t *testing.T) {
 			t.Errorf("%s: error %v, mail %q, sent %s", name, err, n.read("mail"), sent)
 		}
 	}
+}
+
+// TestUnwantedAllClear checks that an all-clear that no matcher takes is neither mailed nor counted as delivered.
+func TestUnwantedAllClear(t *testing.T) {
+	allClear := alertstest.Firing()
+	allClear.Reason, allClear.Incident.Alarm.Summary = alerts.Update, []format.Text{format.TextOf("all nodes have quorum")}
+
+	n := newNode(t, `{"matchers": [`+expression(serious)+`], `+targets+`}`, true)
+	got, err := n.Deliver(t.Context(), allClear)
+	n.end()
+
+	if err != nil || !got.Skipped || got.Confirmed() || n.read("mail") != "" {
+		t.Errorf("got %+v, error %v, mail %q", got, err, n.read("mail"))
+	}
+}
+
+// FuzzExpression checks that no expression keeps a critical message from both the targets and root@pam.
+func FuzzExpression(f *testing.F) {
+	f.Add(combine("one-of", not(serious), officeHours, backups))
+	f.Add(`{"match": {"type": "field", "field": "type", "regex": "(?{ exit })"}}`)
+
+	f.Fuzz(func(t *testing.T, text string) {
+		n := newNode(t, `{"matchers": [`+expression(text)+`], `+targets+`}`, true)
+		_, err := n.Deliver(t.Context(), alertstest.Firing())
+		n.end()
+
+		if err != nil || n.read("sent") == "" || n.read("mail") == "" {
+			t.Errorf("error %v, sent %q, mail %q", err, n.read("sent"), n.read("mail"))
+		}
+	})
 }
 
 // TestSlowTarget checks that a target that does not respond delays no message that another one has delivered.

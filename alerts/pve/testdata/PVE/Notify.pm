@@ -26,7 +26,7 @@ if ($scene->{version}) {
     for my $type (qw(sendmail smtp gotify)) {
         no strict 'refs';
         *{"PVE::Notify::Config::get_${type}_endpoints"} = sub {
-            return [map { +{ name => $_->{name} } } grep { $_->{type} eq $type } @{ $scene->{targets} }];
+            return [map { +{ name => $_->{name}, disable => $_->{disable} } } grep { $_->{type} eq $type } @{ $scene->{targets} }];
         };
     }
 } else {
