@@ -1,8 +1,9 @@
 // Package alertmanager posts incidents to Prometheus' Alertmanager (API v2).
 //
 // Every node posts its own copy with equal labels, as Alertmanager expects, which combines them into one alert. While
-// an incident is open, its alert is posted again every Repeat. Otherwise it ends after a few minutes, so that no alert
-// stays open forever when an agent stops.
+// an incident is open, its alert is posted again every Repeat. A warning that is not posted again ends after a few
+// minutes. A critical alert stays until an agent posts its end, because agents also fall silent when their nodes are
+// fenced, and Alertmanager reports an alert that expires as resolved.
 package alertmanager
 
 import (
@@ -20,6 +21,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
@@ -29,6 +31,9 @@ type Config struct {
 	URLs    []remote.Secret // of all instances, because they do not exchange alerts
 	Timeout time.Duration
 	Full    bool // with addresses and names of guests
+
+	// NoEnds says that the end of an incident is never sent, so that critical alerts have to expire as well.
+	NoEnds bool
 }
 
 // Notifier posts to all instances. It implements alerts.Deliverer.
@@ -55,6 +60,14 @@ type posted struct {
 const (
 	Repeat    = time.Minute
 	endsAfter = 5 * time.Minute
+
+	// criticalEndsAfter takes the place of endsAfter for a critical alert. It only removes the alert of an agent that
+	// never returns.
+	criticalEndsAfter = 7 * 24 * time.Hour
+
+	// endsEarlyBy dates the end of an alert back. If this node's clock is ahead of Alertmanager's, an end at the present
+	// time lies in its future. It would then keep the later end that it has (Alert.Merge), and the alert would go on firing.
+	endsEarlyBy = time.Minute
 
 	// onceFor is the life of an alert that is posted only once. Alertmanager notifies nobody of an alert that ends
 	// before its group is next sent, which by default takes up to five minutes (group_interval).
@@ -141,7 +154,7 @@ func (n *Notifier) post(ctx context.Context, now time.Time, in instance, note al
 	if err != nil {
 		return err
 	}
-	next := current(now, note)
+	next := n.current(now, note)
 	body, err := json.Marshal(n.alerts(now, note, in.open[note.Key], next))
 	if err != nil {
 		return err
@@ -161,7 +174,7 @@ func (n *Notifier) post(ctx context.Context, now time.Time, in instance, note al
 }
 
 // current returns the alert that an instance should have after a notification; the zero value if none.
-func current(now time.Time, note alerts.Notification) posted {
+func (n *Notifier) current(now time.Time, note alerts.Notification) posted {
 	switch {
 	case note.Late():
 		return posted{severity: checker.Critical, ends: now.Add(onceFor)}
@@ -169,6 +182,8 @@ func current(now time.Time, note alerts.Notification) posted {
 		return posted{}
 	case isTest(note):
 		return posted{severity: note.Severity, ends: now.Add(onceFor)}
+	case note.Severity == checker.Critical && !n.config.NoEnds:
+		return posted{severity: note.Severity, ends: now.Add(criticalEndsAfter)}
 	}
 	return posted{severity: note.Severity, ends: now.Add(endsAfter)}
 }
@@ -186,8 +201,8 @@ func (n *Notifier) alerts(now time.Time, note alerts.Notification, before, next 
 
 	of := func(s checker.Severity, ends time.Time) alert {
 		a := alert{StartsAt: note.Since.UTC(), EndsAt: ends.UTC()}
-		if a.StartsAt.After(now) { // the clock was set back, and Alertmanager refuses an end before the start
-			a.StartsAt = now.UTC()
+		if latest := instants.Earlier(now, ends); a.StartsAt.After(latest) { // Alertmanager refuses an end before the start.
+			a.StartsAt = latest.UTC()
 		}
 
 		a.Labels = map[string]string{"alertname": "Quorumwatch", "incident": note.Key, "severity": s.String()}
@@ -214,7 +229,7 @@ func (n *Notifier) alerts(now time.Time, note alerts.Notification, before, next 
 		out = append(out, of(next.severity, next.ends))
 	}
 	if previous != checker.OK && previous != next.severity {
-		out = append(out, of(previous, now))
+		out = append(out, of(previous, now.Add(-endsEarlyBy)))
 	}
 	return out
 }

@@ -186,3 +186,42 @@ func TestReal(t *testing.T) {
 		}
 	}
 }
+
+// TestExpiry checks that a critical alert outlasts agents that were fenced, and that its end is in the past even for an
+// Alertmanager whose clock is behind.
+func TestExpiry(t *testing.T) {
+	warning := alertstest.Firing()
+	warning.Severity = checker.Warning
+
+	for name, test := range map[string]struct {
+		note     alerts.Notification
+		noEnds   bool
+		from, to time.Duration
+	}{
+		"critical":              {alertstest.Firing(), false, 24 * time.Hour, 8 * 24 * time.Hour},
+		"critical without ends": {alertstest.Firing(), true, time.Minute, 10 * time.Minute},
+		"warning":               {warning, false, time.Minute, 10 * time.Minute},
+		"end":                   {alertstest.Resolved(), false, -10 * time.Minute, -30 * time.Second},
+	} {
+		var got []struct{ StartsAt, EndsAt time.Time }
+		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if err := json.NewDecoder(r.Body).Decode(&got); err != nil {
+				t.Error(err)
+			}
+		}))
+		n, err := alertmanager.New(alertmanager.Config{Name: "test", URLs: []remote.Secret{remote.Secret(server.URL)}, Timeout: time.Minute, NoEnds: test.noEnds})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		test.note.Since = time.Now()
+		_, err = n.Notify(t.Context(), test.note)
+		server.Close()
+		if err != nil || len(got) != 1 {
+			t.Fatalf("%s: error %v, alerts %v", name, err, got)
+		}
+		if in := got[0].EndsAt.Sub(test.note.Since); in < test.from || in > test.to || got[0].EndsAt.Before(got[0].StartsAt) {
+			t.Errorf("%s: ends in %v: %+v", name, in, got[0])
+		}
+	}
+}

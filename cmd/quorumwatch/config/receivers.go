@@ -133,7 +133,7 @@ func (m *merged) notifier(at string, r rawReceiver, name string, timeout time.Du
 
 	switch r.Type {
 	case "alertmanager":
-		c := alertmanager.Config{Name: name, Full: full}
+		c := alertmanager.Config{Name: name, Full: full, NoEnds: strings.EqualFold(r.SendResolved, "false")}
 		for _, u := range r.URLs {
 			c.URLs = append(c.URLs, m.secret(at+".urls", u))
 		}
