@@ -17,6 +17,12 @@ type Alerts struct {
 	// GoodNewsWaits says that the cluster is in danger. People take good news about one fault for good news about all.
 	GoodNewsWaits bool
 
+	// PlannedQuorumLoss says that this node has no quorum, and that an orderly shutdown or start of the cluster explains that.
+	PlannedQuorumLoss bool
+
+	// ShuttingDown says that HA was stopped on request on all nodes, which is how an orderly shutdown of the cluster begins.
+	ShuttingDown bool
+
 	// Side has the nodes on this side while the cluster is split.
 	Side []NodeRef
 

@@ -78,6 +78,7 @@ const (
 	CodeProxmox           = "proxmox-unread"
 	CodeNobodyNotified    = "nobody-notified"
 	CodeNoReceiver        = "no-receiver"
+	CodeUnconfirmed       = "delivery-unconfirmed"
 	CodeDeliveryFailed    = "delivery-failed"
 	CodeTaskStuck         = "task-stuck"
 	CodeStateUnwritable   = "state-unwritable"
@@ -136,6 +137,7 @@ var catalogue = append([]Entry{
 	{Code: CodeProxmox, Severity: Warning, Delay: settle, Advice: "without it, fencing and guests are unknown; everything else continues"},
 	{Code: CodeNobodyNotified, Severity: Critical, Advice: "the agent's log shows each receiver's response: correct its address, token or network; add a second receiver that uses another route"},
 	{Code: CodeNoReceiver, Severity: Info, Advice: "add one under `alerts.receivers`; if another system warns you: `quorumwatch silence --fault " + CodeNoReceiver + ":alerts --reason TEXT`"},
+	{Code: CodeUnconfirmed, Severity: Info, Advice: "run `quorumwatch alerts test` as root on this node; if no receiver answers \"accepted\", add one that confirms delivery"},
 	{Code: CodeDeliveryFailed, Severity: Warning, Advice: "`quorumwatch alerts test` shows why, and clears this when it succeeds"},
 	{Code: CodeTaskStuck, Severity: Warning, Advice: "look for a disk or a network driver that hangs: `dmesg`; systemd restarts the agent, and its log then shows where the task was"},
 	{Code: CodeStateUnwritable, Severity: Warning, Advice: "free some space, or make the file system writable: `df -h`, `dmesg`; the agent tries again every 30 s"},

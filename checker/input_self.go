@@ -17,6 +17,9 @@ type Self struct {
 	// NoReceiver says that the agent is meant to send messages, and has nobody to send them to.
 	NoReceiver bool
 
+	// Unconfirmed says that the agent has receivers, and that none of them has ever confirmed a message from this node.
+	Unconfirmed bool
+
 	// Failed has the receivers that the last message has not reached.
 	Failed []FailedDelivery
 }

@@ -416,3 +416,12 @@ type ProxmoxView struct {
 
 	Missing []proxmox.Missing `json:"missing,omitempty"`
 }
+
+// CriticalFinding returns the first finding that is critical, or nil.
+func (r *Report) CriticalFinding() *Finding {
+	if k := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Severity == Critical }); k >= 0 {
+		return &r.Findings[k]
+	}
+
+	return nil
+}

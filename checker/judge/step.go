@@ -53,6 +53,7 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 		report.Outage = new(next.Outage)
 	}
 	report.Alerts = alerting.List(&report, &f.Danger.Danger, impairedSenders(f))
+	report.Alerts.PlannedQuorumLoss, report.Alerts.ShuttingDown = facts.PlannedQuorumLoss(f), facts.ShuttingDown(f)
 
 	return report
 }

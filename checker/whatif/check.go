@@ -39,6 +39,9 @@ type Measured struct {
 	Stopped  bool              // the measurement was interrupted
 	Earlier  Earlier           // zero: Trace has all of the measurement
 
+	// Critical is a critical finding that the agent has now, or nil. It makes the answer bad.
+	Critical *finding.Finding
+
 	// PastTrouble says in a clause what the network has cost the cluster lately, also before Trace. It rules out a good answer.
 	PastTrouble string
 

@@ -20,6 +20,7 @@ type checkGround int
 const (
 	withinLimits   checkGround = iota
 	beyondCure                 // A limit fails, and no change cures that.
+	criticalNow                // The agent has a critical finding.
 	beyondLimit                // A limit fails or warns.
 	safeButFaulty              // No measured limit fails, but the agent sees a fault that Corosync tolerates.
 	troubledLately             // No measured limit fails, but the agent remembers trouble.
@@ -32,7 +33,7 @@ func (g checkGround) answer() Answer {
 	switch g {
 	case withinLimits:
 		return Good
-	case beyondCure:
+	case beyondCure, criticalNow:
 		return Bad
 	case tooLittleData:
 		return Unknown
@@ -59,6 +60,8 @@ func (c *check) decide() checkVerdict {
 	route := slices.IndexFunc(c.Findings, func(f finding.Finding) bool { return f.Code == lint.CodeRouteElsewhere })
 
 	switch {
+	case c.Critical != nil && len(c.Changes) == 0:
+		return checkVerdict{ground: criticalNow}
 	case measuredFailure != nil && c.answered() > 0:
 		return checkVerdict{ground: beyondLimit, limit: measuredFailure}
 	case c.tolerated:
@@ -124,6 +127,8 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return v.limit.Title() + ": " + v.limit.Text, c.stepsWithoutCure()
 	case beyondLimit:
 		return v.limit.Title() + ": " + v.limit.Text, nil
+	case criticalNow:
+		return c.Critical.Title.String(), []NextStep{{Text: "fix that first, and check again", Command: "quorumwatch status"}}
 	case safeButFaulty:
 		return toleratedText(c.Tolerated), []NextStep{{Text: repairTolerated}}
 	case troubledLately:

@@ -203,3 +203,17 @@ func TestElsewhere(t *testing.T) {
 		t.Errorf("%v %+v", err, v)
 	}
 }
+
+// TestCheckWithCriticalFinding checks that a critical finding of the agent makes the answer bad, although the network is healthy.
+func TestCheckWithCriticalFinding(t *testing.T) {
+	in := measuredWorld{here: 3, links: 2, totem: coefficient, ha: "armed"}.input(t, 1)
+	in.Critical = &finding.Finding{Severity: incident.Critical, Title: format.TextOf("Corosync does not answer on this node")}
+
+	v, err := Check(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.Answer != Bad || !strings.Contains(v.Text, "Corosync does not answer") {
+		t.Errorf("answer %v: %s", v.Answer, v.Text)
+	}
+}

@@ -53,7 +53,10 @@ func (c *check) faultTodo(v checkVerdict) (all []Todo) {
 	} else if last := c.Last(); last.needsRepair() {
 		all = append(all, Todo{Name: TodoFault, Text: last.repairStep().Text, Step: "see where to look:", Command: "quorumwatch status"})
 	}
-	if v.ground == troubledLately || v.ground == safeButFaulty && all == nil {
+
+	// A critical finding that belongs to no incident is among the Advisories.
+	unlisted := v.ground == safeButFaulty || v.ground == criticalNow && c.Critical.Incident != ""
+	if v.ground == troubledLately || unlisted && all == nil {
 		text, steps := c.wordVerdict(v)
 		all = append(all, Todo{Name: TodoFault, Text: text, Step: steps[0].Text, Command: steps[0].Command})
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -123,6 +124,7 @@ func (r reported) Deliver(ctx context.Context, n alerts.Notification) (alerts.Re
 	receipt, err := alerts.Deliver(ctx, r.Notifier, n)
 
 	result := url.Values{"receiver": {r.String()}, "error": {agent.DeliveryError(receipt, err)}}
+	result.Set("confirmed", strconv.FormatBool(err == nil && receipt.Confirmed()))
 	_ = askControl(ctx, r.socket, http.MethodPut, "/tested?"+result.Encode(), new(struct{})) // The test needs no agent.
 
 	return receipt, err

@@ -44,6 +44,7 @@ func TestBoardOverview(t *testing.T) {
 	add("split", "a", "quorumwatch_incidents", `incident="2",cause="cut",severity="critical"`, "1x5")
 	agent("hanging", "a", stopped, "safe", 0.75)
 	add("silent", "a", "up", "", "0x5")
+	input = append(input, object{"series": `cluster:quorumwatch_reporting:count{cluster="gone"}`, "values": "0x5"})
 	agent("old", "a", running, "", 1)
 	add("old", "a", "quorumwatch_quorate", "", "1x5")
 	agent("old-cut", "a", running, "", 0)
@@ -62,13 +63,13 @@ func TestBoardOverview(t *testing.T) {
 	var tests []object
 	for name, want := range map[string][]object{
 		"State": byCluster(map[string]float64{
-			"safe": 0, "recovering": 1, "hanging": 2, "silent": 2, "old": 2, "risk": 3, "split": 4, "old-cut": 4, "old-inquorate": 4,
+			"safe": 0, "recovering": 1, "hanging": 2, "silent": 2, "gone": 2, "old": 2, "risk": 3, "split": 4, "old-cut": 4, "old-inquorate": 4,
 		}),
 		"Margin": byCluster(map[string]float64{
 			"safe": 0.5, "recovering": 0.25, "old": 1, "risk": 0.125, "split": 0, "old-cut": 0, "old-inquorate": 0,
 		}),
 		"Silent": byCluster(map[string]float64{
-			"safe": 1, "recovering": 0, "hanging": 0, "silent": 1, "old": 0, "risk": 0, "split": 0, "old-cut": 0, "old-inquorate": 0,
+			"safe": 1, "recovering": 0, "hanging": 1, "silent": 1, "old": 0, "risk": 0, "split": 0, "old-cut": 0, "old-inquorate": 0,
 		}),
 		"Cause": {{"labels": `{cluster="split",cause="cut"}`, "value": 2}},
 	} {
@@ -82,7 +83,12 @@ func TestBoardOverview(t *testing.T) {
 func evaluate(t *testing.T, input, tests []map[string]any) {
 	type object = map[string]any
 
-	text, err := json.Marshal(object{"tests": []object{{"interval": "1m", "input_series": input, "promql_expr_test": tests}}})
+	promtoolTest(t, object{"tests": []object{{"interval": "1m", "input_series": input, "promql_expr_test": tests}}})
+}
+
+// promtoolTest runs a file of unit tests with this content.
+func promtoolTest(t *testing.T, content map[string]any) {
+	text, err := json.Marshal(content)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,4 +168,46 @@ func TestBoardCharts(t *testing.T) {
 	}
 
 	evaluate(t, input, tests)
+}
+
+// TestBoardShowsNoOldFigures checks that a single figure is one of the present. With a range query Grafana would show the last
+// value in that range, which is green long after all agents have stopped.
+func TestBoardShowsNoOldFigures(t *testing.T) {
+	text, err := os.ReadFile("../../examples/grafana.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var board struct {
+		Panels []struct {
+			Title, Type string
+			Targets     []struct {
+				Expr    string
+				Instant bool
+			}
+		}
+	}
+	if err := json.Unmarshal(text, &board); err != nil {
+		t.Fatal(err)
+	}
+
+	var tests []map[string]any
+	for _, panel := range board.Panels {
+		for _, target := range panel.Targets {
+			if panel.Type != "stat" {
+				continue
+			}
+			if !target.Instant {
+				t.Errorf("the panel %q has a range query", panel.Title)
+			}
+			tests = append(tests, map[string]any{"expr": strings.ReplaceAll(target.Expr, "$cluster", ".*"), "eval_time": "5m"})
+		}
+	}
+
+	// This agent hangs.
+	evaluate(t, []map[string]any{
+		{"series": `quorumwatch_report_timestamp_seconds{cluster="c",instance="a"}`, "values": "0x5"},
+		{"series": `quorumwatch_margin_ratio{cluster="c",instance="a",window="10m"}`, "values": "1x5"},
+		{"series": `quorumwatch_votes{cluster="c",instance="a",type="spare"}`, "values": "1x5"},
+	}, tests)
 }

@@ -1,10 +1,22 @@
 package main
 
 import (
+	"cmp"
+	"encoding/json"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/checker/view/web"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // TestErrorsForMonitoring: no error looks like a warning, and a plug-in prints it where monitoring reads it.
@@ -51,6 +63,61 @@ func TestErrorsForMonitoring(t *testing.T) {
 			t.Errorf("%s: want %q and %q, and no performance data:\n%s", c.command, c.begins, c.reason, got)
 		case strings.Contains(c.command, "checkmk") && strings.Count(got, "\n") != 1:
 			t.Errorf("%s: want one line:\n%s", c.command, got)
+		}
+	}
+}
+
+// storedReport returns a Report from the test data of package checker.
+func storedReport(t *testing.T, name string) *checker.Report {
+	t.Helper()
+
+	var r checker.Report
+	data, err := os.ReadFile("../../checker/testdata/" + name + ".json")
+	if err := cmp.Or(err, json.Unmarshal(data, &r)); err != nil {
+		t.Fatal(err)
+	}
+
+	return &r
+}
+
+// TestCriticalFindingIsStatus2 checks every format of status, for a finding of each code and in each state of the cluster.
+func TestCriticalFindingIsStatus2(t *testing.T) {
+	var latest atomic.Pointer[checker.Report]
+	agent := httptest.NewServer(web.New(web.Config{Report: latest.Load}))
+	defer agent.Close()
+
+	for _, code := range []string{checker.CodeCorosyncHanging, checker.CodeKnetDown, checker.CodeFence} {
+		for state := checker.SafetyUnknown; state <= checker.NotSafe; state++ {
+			for _, flag := range []string{"", "--all", "--json", "--line", "--nagios", "--checkmk"} {
+				r := storedReport(t, "healthy")
+				r.At, r.Standing.State, r.Severity = time.Now(), state, checker.Critical
+				r.Findings = []checker.Finding{{Code: code, Severity: checker.Critical, Path: incident.Path{A: 1, B: 1}, Title: format.TextOf("it is broken")}}
+				latest.Store(r)
+
+				var out strings.Builder
+				command := "status --timeout 1m --agent " + agent.URL + " " + flag
+				if status := run(t.Context(), strings.Fields(command), &process{out: &out, err: &out}); status != 2 || strings.Contains(out.String(), "does not answer") {
+					t.Errorf("%s while %s: status %s gives %d:\n%s", code, state, flag, status, &out)
+				}
+			}
+		}
+	}
+}
+
+// TestPluginWithoutData checks that what was not measured is neither OK nor a figure in the performance data.
+func TestPluginWithoutData(t *testing.T) {
+	old := storedReport(t, "healthy")
+
+	hosts := storedReport(t, "healthy")
+	hosts.Corosync.State, hosts.Standing = checker.WithoutCorosync, nil
+	for k := range hosts.Paths {
+		hosts.Paths[k].State, hosts.Paths[k].Windows = checker.PathUnknown, nil
+	}
+
+	for r, now := range map[*checker.Report]time.Time{old: old.At.Add(time.Hour), hosts: hosts.At} {
+		var out strings.Builder
+		if status, err := text.Status(&out, r, now, false); status != whatif.Unknown || err != nil || strings.Contains(out.String(), "|") {
+			t.Errorf("status %d, error %v:\n%s", status, err, &out)
 		}
 	}
 }

@@ -50,7 +50,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations:
-              summary: "c: no vote may be lost, and the worst token gap left 40% of the timeout"
+              summary: "c: no vote may be lost, and the token was delayed by more than half of the token timeout"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#margin
       - eval_time: 66m
         alertname: QuorumwatchNoSpareVote
@@ -81,11 +81,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: quorumwatch, cluster: c, instance: a, severity: warning}
             exp_annotations:
-              summary: "c: no agent watches a"
+              summary: "c: the agent at a does not answer"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#agent
           - exp_labels: {job: quorumwatch, cluster: c, instance: b, severity: warning}
             exp_annotations:
-              summary: "c: no agent watches b"
+              summary: "c: the agent at b does not answer"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#agent
       - eval_time: 8m
         alertname: QuorumwatchNotifications
@@ -118,6 +118,8 @@ tests:
       - {series: 'quorumwatch_standing{cluster="c",instance="a",state="not-safe"}', values: "0x40"}
       - {series: 'quorumwatch_standing{cluster="c",instance="b",state="at-risk"}', values: "0x7 1x7 0x24"}
       - {series: 'quorumwatch_standing{cluster="c",instance="b",state="not-safe"}', values: "0x15 1x7 0x16"}
+      - {series: 'quorumwatch_standing{cluster="c",instance="a",state="recovering"}', values: "0x23 1x16"}
+      - {series: 'quorumwatch_report_timestamp_seconds{cluster="c",instance="a"}', values: "0+15x40"}
       - {series: 'quorumwatch_margin_ratio{cluster="c",instance="b",window="10m"}', values: "0.9x15 0x24"}
       - {series: 'quorumwatch_votes{cluster="c",instance="b",type="spare"}', values: "1x15 0x7 1x16"}
     alert_rule_test:
@@ -125,12 +127,12 @@ tests:
       - {eval_time: 3m, alertname: QuorumwatchNotSafe}
       - eval_time: 3m
         alertname: QuorumwatchAtRisk
-        exp_alerts:
+        exp_alerts: &at-risk
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: "c: at risk: the next failure would cost more than usual, or a token loss is expected soon"
+              summary: "c: at risk: one more failure would do more harm than usual, or a token timeout is expected soon"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/standing.md
-      - {eval_time: 4m, alertname: QuorumwatchAtRisk}
+      - {eval_time: 4m, alertname: QuorumwatchAtRisk, exp_alerts: *at-risk} # A worse state does not resolve it.
       - {eval_time: 4m, alertname: QuorumwatchNoReserve}
       - eval_time: 4m
         alertname: QuorumwatchNotSafe
@@ -166,6 +168,8 @@ tests:
       - {series: 'quorumwatch_outage{cluster="c",instance="a",cause="cut"}', values: "_x4 1x16 stale"}
       - {series: 'quorumwatch_outage{cluster="c",instance="b",cause="cut"}', values: "_x4 1x16 stale"}
       - {series: 'quorumwatch_standing{cluster="c",instance="a",state="not-safe"}', values: "0x3 1x12 0x20"}
+      - {series: 'quorumwatch_standing{cluster="c",instance="a",state="safe"}', values: "1x3 0x12 1x20"}
+      - {series: 'quorumwatch_report_timestamp_seconds{cluster="c",instance="a"}', values: "0+15x40"}
       - {series: 'quorumwatch_incidents{cluster="c",instance="a",incident="4,5@0",cause="loss",severity="critical"}', values: "_x4 1x18 stale"}
       - {series: 'quorumwatch_incidents{cluster="c",instance="b",incident="4,5@1",cause="cut",severity="critical"}', values: "_x4 1x18 stale"}
       - {series: 'quorumwatch_quorate{cluster="c",instance="b"}', values: "1x3 0x12 1x20"}

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -37,6 +38,36 @@ type shutdownState struct {
 
 	// FaultAt is when the loss began to count as a fault. It is zero while planned work may explain it.
 	FaultAt time.Time
+}
+
+// PlannedQuorumLoss reports whether this node has no quorum, and a shutdown or a start of the cluster still explains that.
+func PlannedQuorumLoss(f *Facts) bool {
+	return f.Daemon.Fresh && !f.Daemon.Quorate() && f.Shutdown.FaultAt.IsZero()
+}
+
+// stopGuestsWithin is how long the guests of a cluster may take to shut down after HA was stopped.
+const stopGuestsWithin = time.Hour
+
+// ShuttingDown reports whether the LRMs of all members were stopped on request, which is the first step of an orderly
+// shutdown. An LRM writes that mode as its last status (HA/LRM.pm shutdown_request).
+func ShuttingDown(f *Facts) bool {
+	if !f.In.Proxmox.Known(proxmox.PartHA) {
+		return false
+	}
+
+	var lastStop time.Time
+	for _, l := range f.In.Proxmox.HA.LRMs {
+		if f.Daemon.Member(f.NodeID(l.Node)) == checker.No || l.Mode == proxmox.LRMMaintenance { // An LRM keeps that mode when it stops.
+			continue
+		}
+		if l.Mode != proxmox.LRMRestart && l.Mode != proxmox.LRMShutdown {
+			return false
+		}
+		lastStop = instants.Later(lastStop, l.Stamp)
+	}
+
+	// If the cluster runs on for long without HA, somebody has changed the plan. A power failure must then page again.
+	return f.Within(lastStop, stopGuestsWithin)
 }
 
 // readShutdown decides whether a loss of quorum is a fault. before is the danger of the last Step.

@@ -76,6 +76,11 @@ func ruleReceivers(f *facts.Facts) (all []checker.Finding) {
 		all = append(all, checker.Finding{Code: checker.CodeNoReceiver, Severity: checker.Info, Subject: "alerts", Title: title})
 	}
 
+	if f.In.Self.Unconfirmed && f.Clustered && f.Local.Name != "" {
+		title := format.Textf("no receiver has confirmed a message from %s yet, so an alert may reach nobody", f.Local.Name)
+		all = append(all, checker.Finding{Code: checker.CodeUnconfirmed, Severity: checker.Info, Subject: "alerts", Title: title})
+	}
+
 	for _, d := range f.In.Self.Failed {
 		all = append(all, checker.Finding{
 			Code:     checker.CodeDeliveryFailed,

@@ -126,17 +126,7 @@ func (s *sender) general() {
 	for k, n := range counts {
 		s.gauge(findings, float64(n), k.code, k.severity)
 	}
-	for i := range r.Incidents {
-		s.gauge(incidents, 1, r.Incidents[i].Key, r.Incidents[i].Cause.String(), r.Incidents[i].Severity.String())
-	}
-	if k := slices.IndexFunc(r.Alerts.Open, func(a checker.Alert) bool { return a.Outage != nil }); k >= 0 {
-		s.gauge(openOutage, 1, r.Alerts.Open[k].Incident.Traits().Runbook)
-	}
-	if r.Silence != nil {
-		s.seconds(silence, r.Silence.Left)
-	} else {
-		s.gauge(silence, 0)
-	}
+	s.alerts()
 	s.marginOf(&r.Margin)
 	s.forecastOf(r.Forecast)
 	s.seconds(hostPause, r.Host.Pause)
@@ -227,7 +217,10 @@ func (s *sender) siteSource(name string) string {
 
 func (s *sender) cut() {
 	o := s.r.Outcome
-	s.bool(cutPresent, slices.ContainsFunc(s.r.Findings, func(f checker.Finding) bool { return f.Code == checker.CodePeerCut }))
+	isCut := slices.ContainsFunc(s.r.Findings, func(f checker.Finding) bool { return f.Code == checker.CodePeerCut })
+	if isCut || slices.ContainsFunc(s.r.Paths, func(p checker.Path) bool { return p.State != checker.PathUnknown }) {
+		s.bool(cutPresent, isCut)
+	}
 	if o == nil {
 		return
 	}

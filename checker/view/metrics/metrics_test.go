@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/view/metrics"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 )
@@ -86,7 +87,7 @@ func TestUnknownIsAbsent(t *testing.T) {
 	for _, f := range families {
 		switch f.GetName() {
 		case "quorumwatch_quorate", "quorumwatch_votes", "quorumwatch_corosync_up", "quorumwatch_path_up", "quorumwatch_path_gap_seconds",
-			"quorumwatch_node_member", "quorumwatch_node_reachable", "quorumwatch_margin_ratio", "ha_cluster_corosync_quorate", "ha_cluster_corosync_rings":
+			"quorumwatch_cut", "quorumwatch_node_member", "quorumwatch_node_reachable", "quorumwatch_margin_ratio", "ha_cluster_corosync_quorate", "ha_cluster_corosync_rings":
 			t.Errorf("%s has a value", f.GetName())
 		}
 	}
@@ -178,5 +179,45 @@ func TestReserves(t *testing.T) {
 	}
 	if want := "available_bytes=5 needed_bytes=9 replica_age_seconds=60 sufficient=0"; strings.Join(got, " ") != want {
 		t.Errorf("got %v", got)
+	}
+}
+
+// TestMuted checks that the metrics say what the agent has decided about its alerts.
+func TestMuted(t *testing.T) {
+	withOutage := func(phase outage.Phase, held bool, muted string) func(*checker.Report) {
+		return func(r *checker.Report) {
+			r.Silence = &checker.Silence{}
+			r.Incidents = []checker.Incident{{Key: "3", Muted: muted}}
+			r.Alerts.Open = []checker.Alert{{Incident: &r.Incidents[0], Outage: &outage.Outage{}, Phase: phase, Held: held}}
+		}
+	}
+
+	for name, test := range map[string]struct {
+		change func(*checker.Report)
+		want   string
+	}{
+		"healthy":                    {func(*checker.Report) {}, "outage_muted=0"},
+		"silence":                    {func(r *checker.Report) { r.Silence = &checker.Silence{} }, "outage_muted=1"},
+		"lost quorum in a silence":   {withOutage(outage.PhaseSplit, false, ""), "outage_muted=0 outage_recovered=0"},
+		"muted outage":               {withOutage(outage.PhaseSplit, true, "silence"), "incident_muted=1 outage_muted=1 outage_recovered=0"},
+		"recovery of a muted outage": {withOutage(outage.PhaseRecovered, false, "silence"), "incident_muted=1 outage_muted=1 outage_recovered=1"},
+	} {
+		r := load(t, "../../testdata/healthy.json")
+		test.change(r)
+
+		families, err := registry(r).Gather()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var got []string
+		for _, family := range families {
+			if metric := strings.TrimPrefix(family.GetName(), "quorumwatch_"); strings.HasSuffix(metric, "_muted") || metric == "outage_recovered" {
+				got = append(got, fmt.Sprint(metric, "=", family.GetMetric()[0].GetGauge().GetValue()))
+			}
+		}
+		if strings.Join(got, " ") != test.want {
+			t.Errorf("%s: got %v, want %s", name, got, test.want)
+		}
 	}
 }

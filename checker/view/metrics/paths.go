@@ -51,7 +51,9 @@ func (s *sender) path(p *checker.Path, peer, link string) {
 	s.counter(pathCorrupt, c.Corrupt, peer, link)
 	s.counter(pathHostPaused, c.HostPaused, peer, link)
 	if p.RTT.Known {
-		s.seconds(pathRTTSmoothed, p.RTT.Smoothed, peer, link)
+		if p.State == checker.PathUp || p.State == checker.PathDegraded { // Otherwise it is the latency from before the path failed.
+			s.seconds(pathRTTSmoothed, p.RTT.Smoothed, peer, link)
+		}
 		count, sum, atMost := p.Trips.Buckets()
 		s.ch <- prometheus.MustNewConstHistogram(pathRTT, count, sum, atMost, valid([]string{peer, link})...)
 	}

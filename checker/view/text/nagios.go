@@ -38,8 +38,10 @@ func WhatIfNagios(w io.Writer, r *whatif.Report) error {
 	addGap(&p, r.Check.Gap.Duration(), r.Last().Timers.Token.Duration())
 	for i := range r.Check.Paths {
 		path := &r.Check.Paths[i]
-		p.Add(fmt.Sprintf("loss_%s_link%d", path.Peer, path.Link), "%.3f%%;;;0;100", 100*path.Loss())
-		if path.Full != nil {
+		if path.Sent > 0 {
+			p.Add(fmt.Sprintf("loss_%s_link%d", path.Peer, path.Link), "%.3f%%;;;0;100", 100*path.Loss())
+		}
+		if path.Full != nil && path.Full.Sent > 0 {
 			p.Add(fmt.Sprintf("loss_full_%s_link%d", path.Peer, path.Link), "%.3f%%;;;0;100", 100*path.Full.Loss())
 		}
 	}
@@ -68,6 +70,8 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 		p.Status, p.First = whatif.Unknown, "the state of quorum is unknown"
 	case r.Standing != nil && state == checker.SafetyUnknown:
 		p.Status, p.First = whatif.Unknown, r.Standing.Headline.String()
+	case !r.Clustered() && !allHostsAnswer(r):
+		p.Status, p.First = whatif.Unknown, "it is not known whether all hosts answer"
 	}
 	if p.First == "" && p.Status > 0 {
 		p.First = worstFinding(r)
@@ -78,27 +82,37 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 			p.Details = append(p.Details, fmt.Sprintf("[%s] %s: %s", f.Severity, f.Code, f.Title))
 		}
 	}
-	if !r.Clustered() {
+	if r.Clustered() {
+		p.Details = append(p.Details, fmt.Sprintf("node %s, cluster %s", r.Node.Name, r.Cluster.Name))
+	} else {
 		p.Details = append(p.Details, "seen by "+r.Node.Name)
+	}
+	if !old.Current() { // The figures of an old report would be charted as present ones.
+		return p.Status, p.Write(w)
+	}
+	if !r.Clustered() {
 		if p.First == "" {
 			n := len(r.Cluster.Nodes) - 1
 			p.First = format.Plural(n, "the other host answers", fmt.Sprintf("all %d hosts answer", n))
 		}
 		for i := range r.Paths {
 			path := &r.Paths[i]
-			p.Add(fmt.Sprintf("loss_%s_link%d", path.Peer.Name, path.Link), "%.3f%%;;;0;100", 100*lastMinute(path).LossRatio)
-			p.Add(fmt.Sprintf("rtt_%s_link%d", path.Peer.Name, path.Link), "%.6fs", path.RTT.Smoothed.Duration().Seconds())
+			if minute := lastMinute(path); minute.Received+minute.Lost > 0 {
+				p.Add(fmt.Sprintf("loss_%s_link%d", path.Peer.Name, path.Link), "%.3f%%;;;0;100", 100*minute.LossRatio)
+			}
+			if path.RTT.Known && answers(*path) {
+				p.Add(fmt.Sprintf("rtt_%s_link%d", path.Peer.Name, path.Link), "%.6fs", path.RTT.Smoothed.Duration().Seconds())
+			}
 		}
 		return p.Status, p.Write(w)
 	}
-	p.Details = append(p.Details, fmt.Sprintf("node %s, cluster %s", r.Node.Name, r.Cluster.Name))
 	if p.First == "" {
 		p.First = spareVotes(r)
 		if r.Margin.Known {
 			p.First += ", margin " + format.Margin(r.Margin.TenMin)
 		}
 	}
-	if r.Standing != nil && old.Current() {
+	if r.Standing != nil {
 		addHeadline(&p, r)
 	}
 	if r.Margin.Known {
@@ -113,6 +127,17 @@ func Status(w io.Writer, r *checker.Report, now time.Time, checkmk bool) (whatif
 		p.Add("standing", "%d;;;0;%d", int(state), int(checker.NotSafe))
 	}
 	return p.Status, p.Write(w)
+}
+
+func answers(p checker.Path) bool {
+	return p.State == checker.PathUp || p.State == checker.PathDegraded
+}
+
+// allHostsAnswer reports whether every other host answers on at least one path.
+func allHostsAnswer(r *checker.Report) bool {
+	return !slices.ContainsFunc(r.Cluster.Nodes, func(n checker.Node) bool {
+		return !n.Local && !slices.ContainsFunc(r.Paths, func(p checker.Path) bool { return p.Peer.ID == n.ID && answers(p) })
+	})
 }
 
 // addHeadline adds the standing to the first line, and its whole headline to the details. While the status is OK, the line
@@ -144,6 +169,8 @@ func addHeadline(p *PluginOutput, r *checker.Report) {
 		p.First = "Safe, but " + p.First
 	case s.State == checker.SafetyUnknown:
 		p.First = "Unknown; " + p.First
+	case r.CriticalFinding() != nil && s.State == checker.Recovering:
+		p.First = r.CriticalFinding().Title.String()
 	case s.State == checker.Recovering:
 		p.First = h.Title() + " This status is that of the past fault, and clears when it stays calm."
 	default:
@@ -164,8 +191,8 @@ func worstFinding(r *checker.Report) string {
 	return ""
 }
 
-// hasCriticalFault reports whether something is critical now that the state does not weigh: a host, a service or the configuration.
-// The state weighs the network, whose incidents stay critical for a while after their danger.
+// hasCriticalFault reports whether something is critical now: any finding, or an incident of a host or a service. An incident
+// of the network does not count by itself, because it stays critical for a while after its danger.
 func hasCriticalFault(r *checker.Report) bool {
 	if r.Standing == nil {
 		return r.Severity >= checker.Critical
@@ -176,11 +203,8 @@ func hasCriticalFault(r *checker.Report) bool {
 
 		return i.Severity == checker.Critical && ofHost && incident.AsksForWork(i.Instruction)
 	}
-	apart := func(f checker.Finding) bool {
-		return f.Severity == checker.Critical && f.Incident == "" && f.Path == incident.Path{} && !checker.LookupEntry(f.Code).Ring
-	}
 
-	return slices.ContainsFunc(r.Incidents, lasts) || slices.ContainsFunc(r.Findings, apart)
+	return r.CriticalFinding() != nil || slices.ContainsFunc(r.Incidents, lasts)
 }
 
 // resets ends the first line: with the resets that a cut will cause, unless the headline has them, or with a full stop.

@@ -73,13 +73,14 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveTested answers PUT ?receiver=NAME&error=TEXT, with which `alerts test` reports a result. A success has no error.
+// serveTested answers PUT ?receiver=NAME&error=TEXT&confirmed=BOOL, with which `alerts test` reports a result.
+// A success has no error.
 func (c *control) serveTested(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPut || r.FormValue("receiver") == "" {
 		http.Error(w, "use PUT with the name of a receiver", http.StatusBadRequest)
 		return
 	}
-	c.deliveries.note(time.Now(), r.FormValue("receiver"), r.FormValue("error"))
+	c.deliveries.note(time.Now(), r.FormValue("receiver"), r.FormValue("error"), r.FormValue("confirmed") == "true")
 
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(struct{}{}) // The client may have left.

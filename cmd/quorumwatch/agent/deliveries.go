@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -39,6 +40,9 @@ type delivery struct {
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Error        string    `json:"error,omitempty"`
 
+	// confirmed says that the receiver has confirmed this message or an earlier one from this node.
+	confirmed bool
+
 	// byPeer says that another node has delivered it.
 	byPeer bool
 }
@@ -48,6 +52,9 @@ func (d delivery) failed() bool { return !d.FailingSince.IsZero() }
 // storedDeliveries is the content of deliveriesFile.
 type storedDeliveries struct {
 	Failed map[string]delivery `json:"failed"` // by the name of the receiver
+
+	// Confirmed names the receivers that have ever confirmed a message from this node.
+	Confirmed []string `json:"confirmed,omitempty"`
 }
 
 const (
@@ -78,8 +85,8 @@ func DeliveryError(receipt alerts.Receipt, err error) string {
 }
 
 // note records the outcome of a message that this node has sent. failure is empty after a success.
-func (ds *deliveries) note(now time.Time, receiver, failure string) {
-	d := delivery{At: now}
+func (ds *deliveries) note(now time.Time, receiver, failure string, confirmed bool) {
+	d := delivery{At: now, confirmed: confirmed}
 	if failure != "" {
 		d.FailingSince, d.Error = now, format.Clip(format.Plain(failure), longestDeliveryError)
 	}
@@ -87,15 +94,17 @@ func (ds *deliveries) note(now time.Time, receiver, failure string) {
 	ds.merge(receiver, d)
 }
 
-// merge keeps the newer of two outcomes.
+// merge keeps the newer of two outcomes, and a confirmation from either.
 func (ds *deliveries) merge(receiver string, d delivery) {
 	ds.mu.Lock()
 	defer ds.mu.Unlock()
 
 	old := valueOf(&ds.last)[receiver]
+	confirmed := d.confirmed || old.confirmed
 	if d.At.Before(old.At) {
-		return
+		d = old
 	}
+	d.confirmed = confirmed
 	if d.failed() && old.failed() {
 		d.FailingSince = old.FailingSince
 	}
@@ -105,7 +114,7 @@ func (ds *deliveries) merge(receiver string, d delivery) {
 	next[receiver] = d
 	ds.last.Store(&next)
 
-	if d.failed() != old.failed() {
+	if d.failed() != old.failed() || d.confirmed != old.confirmed {
 		select {
 		case ds.changed <- struct{}{}:
 		default:
@@ -154,7 +163,30 @@ func (ds *deliveries) failing(configs []alerts.Config) (all []checker.FailedDeli
 	return all
 }
 
-// run keeps the failures in state_dir. It repeats a write that has failed.
+// unconfirmed reports whether there are receivers, and none of them has ever confirmed a message. It never blocks.
+func (ds *deliveries) unconfirmed(configs []alerts.Config) bool {
+	confirmed := func(c alerts.Config) bool { return valueOf(&ds.last)[c.Notifier.String()].confirmed }
+
+	return len(configs) > 0 && !slices.ContainsFunc(configs, confirmed)
+}
+
+// stored returns what has to survive a restart.
+func (ds *deliveries) stored() storedDeliveries {
+	stored := storedDeliveries{Failed: map[string]delivery{}}
+	for receiver, d := range valueOf(&ds.last) {
+		if d.failed() {
+			stored.Failed[receiver] = d
+		}
+		if d.confirmed {
+			stored.Confirmed = append(stored.Confirmed, receiver)
+		}
+	}
+	slices.Sort(stored.Confirmed)
+
+	return stored
+}
+
+// run keeps the failures and confirmations in state_dir. It repeats a write that has failed.
 func (ds *deliveries) run(ctx context.Context) error {
 	ds.load(time.Now())
 
@@ -167,11 +199,8 @@ func (ds *deliveries) run(ctx context.Context) error {
 		case <-again:
 		}
 
-		failed := maps.Clone(valueOf(&ds.last))
-		maps.DeleteFunc(failed, func(_ string, d delivery) bool { return !d.failed() })
-
 		again = nil
-		if ds.state.Save(deliveriesFile, deliveriesFormat, storedDeliveries{failed}) != nil { // A finding tells that.
+		if ds.state.Save(deliveriesFile, deliveriesFormat, ds.stored()) != nil { // A finding tells that.
 			again = time.After(stateEvery)
 		}
 	}
@@ -186,5 +215,8 @@ func (ds *deliveries) load(now time.Time) {
 	for receiver, d := range stored.Failed {
 		d.At, d.FailingSince = instants.Earlier(d.At, now), instants.Earlier(d.FailingSince, now) // The clock may have been set back.
 		ds.merge(receiver, d)
+	}
+	for _, receiver := range stored.Confirmed {
+		ds.merge(receiver, delivery{confirmed: true})
 	}
 }

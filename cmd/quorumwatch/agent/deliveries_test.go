@@ -3,6 +3,8 @@ package agent_test
 import (
 	"context"
 	"errors"
+	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -143,5 +145,35 @@ func TestNoReceiver(t *testing.T) {
 		w.acknowledge(1, "no-receiver:alerts")
 		w.Sleep(time.Minute)
 		w.expectLapse(line, false, 1, 2)
+	})
+}
+
+// TestUnconfirmedDelivery checks that the finding stays until a receiver has confirmed a message, and that a restart does not
+// bring it back.
+func TestUnconfirmedDelivery(t *testing.T) {
+	inWorld(t, scenario.Cluster{Sites: []int{3}, Links: 2}, func(n *simulation.Node) {
+		n.Config.Settings.WantsReceiver = true
+	}, func(w *world) {
+		expect := func(after string, want bool) {
+			w.Sleep(2 * time.Second)
+			if got := slices.ContainsFunc(w.Report(1).Findings, func(f checker.Finding) bool { return f.Code == checker.CodeUnconfirmed }); got != want {
+				t.Errorf("after %s, the finding is present: %t", after, got)
+			}
+		}
+
+		expect("the start", true)
+
+		w.agent(1).Tested("webhook inbox", "")
+		expect("a message that was only handed over", true)
+
+		w.agent(1).Control(http.MethodPut, "/tested?receiver=heartbeat&confirmed=true")
+		expect("a heartbeat", true)
+
+		w.agent(1).Control(http.MethodPut, "/tested?receiver=webhook+inbox&confirmed=true")
+		expect("a confirmation", false)
+
+		w.stopAgent(1)
+		w.StartAgent(1)
+		expect("a restart", false)
 	})
 }

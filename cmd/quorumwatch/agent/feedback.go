@@ -27,8 +27,10 @@ type recordingNotifier struct {
 // Deliver implements alerts.Deliverer.
 func (w recordingNotifier) Deliver(ctx context.Context, n alerts.Notification) (alerts.Receipt, error) {
 	receipt, err := alerts.Deliver(ctx, w.Notifier, n)
-	if !errors.Is(ctx.Err(), context.Canceled) { // The outcome of an interrupted call is unknown.
-		w.deliveries.note(time.Now(), w.String(), DeliveryError(receipt, err))
+
+	// Neither an interrupted call nor a message that went to nobody shows whether the receiver works.
+	if !errors.Is(ctx.Err(), context.Canceled) && !receipt.Skipped {
+		w.deliveries.note(time.Now(), w.String(), DeliveryError(receipt, err), err == nil && receipt.Confirmed())
 	}
 
 	refresh := w.refreshed && n.Reason == alerts.Repeat && !n.Result

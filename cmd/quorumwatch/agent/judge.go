@@ -234,6 +234,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 	}
 	in.Self.Exposure = j.exposure.Latest()
 	in.Self.NoReceiver = j.planner.Settings().WantsReceiver && len(j.planner.Settings().Receivers) == 0
+	in.Self.Unconfirmed = j.planner.Settings().WantsReceiver && j.notifier.deliveries.unconfirmed(j.planner.Settings().Receivers)
 	in.Self.Failed = j.notifier.deliveries.failing(j.planner.Settings().Receivers)
 	in.Self.Shared = valueOf(&j.planner.sharedFault)
 

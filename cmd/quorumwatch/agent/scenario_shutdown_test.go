@@ -5,6 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view/metrics"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -40,12 +44,56 @@ func TestShutdownIsSilent(t *testing.T) {
 
 			inProxmoxWorld(t, s.Cluster, pve, setUp, func(w *world) {
 				t.Logf("Proxmox VE: %v; %v", pve != nil, s)
-				for _, v := range scenario.PlayShutdown(w, w.Proxmox, s, 15*time.Second) {
+				scraped := &scrapedWorld{world: w}
+				for _, v := range scenario.PlayShutdown(scraped, w.Proxmox, s, 15*time.Second) {
 					t.Error(v)
+				}
+				if now := gauge(t, w.Report(1), "quorumwatch_shutting_down"); scraped.announced != (pve != nil) || now != 0 {
+					t.Errorf("the metrics have announced the shutdown: %t; after the start they say %v", scraped.announced, now)
 				}
 			})
 		})
 	}
+}
+
+// scrapedWorld checks that the metrics of the agents never make the rules for Prometheus page.
+type scrapedWorld struct {
+	*world
+	announced bool // Some agent has said that the cluster is being shut down.
+}
+
+func (w *scrapedWorld) Sleep(d time.Duration) {
+	w.world.Sleep(d)
+
+	for k := range w.layout.Nodes() {
+		r := w.Report(uint32(k + 1))
+		if r == nil {
+			continue
+		}
+
+		w.announced = w.announced || r.Alerts.ShuttingDown && gauge(w.t, r, "quorumwatch_shutting_down") == 1
+		if r.Standing != nil && r.Standing.State == checker.NotSafe && gauge(w.t, r, "quorumwatch_outage_muted") != 1 {
+			w.t.Errorf("the rules would page because of %s: %s: %s", r.Node.Name, r.Standing.Diagnosis, r.Standing.Headline)
+		}
+	}
+}
+
+// gauge returns the value of a metric without labels, or -1 if it is absent.
+func gauge(t testing.TB, r *checker.Report, name string) float64 {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(metrics.New(func() *checker.Report { return r }))
+
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, family := range families {
+		if family.GetName() == name {
+			return family.GetMetric()[0].GetGauge().GetValue()
+		}
+	}
+
+	return -1
 }
 
 // slowDaemon is a Corosync whose state is unknown at first, as on a node that is busy with its boot.

@@ -64,6 +64,9 @@ func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in what
 		in.Jobs, unknown = JobLimits(ctx, agent, r)
 		in.Missing = append(in.Missing, unknown...)
 		in.Advisories = advisories(r)
+		if !healthy {
+			in.Critical = r.CriticalFinding()
+		}
 
 		in.Fault = view.Mitigable(r)
 		if view.Tolerates(r) {
@@ -107,7 +110,7 @@ func JobLimits(ctx context.Context, agent *agentapi.Agent, r *checker.Report) (l
 func advisories(r *checker.Report) []checker.Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f checker.Finding) bool {
 		ofLint := f.Code == lint.CodeMistake || slices.ContainsFunc(lint.Rules(), func(rule lint.Rule) bool { return rule.Code == f.Code })
-		matters := f.Serious() || slices.Contains([]string{checker.CodeNoReceiver, checker.CodeAgentStopped, checker.CodeLowReserve}, f.Code)
+		matters := f.Serious() || slices.Contains([]string{checker.CodeNoReceiver, checker.CodeUnconfirmed, checker.CodeAgentStopped, checker.CodeLowReserve}, f.Code)
 
 		return ofLint || f.Incident != "" || !matters
 	})

@@ -161,7 +161,9 @@ func secondAnswer(r *checker.Report) string {
 	status, _ := text.Status(io.Discard, r, r.At, false) // That writer never fails.
 
 	switch {
-	case status == whatif.Bad && s.State != checker.NotSafe, status == whatif.Good && s.State == checker.SafetyUnknown:
+	case r.CriticalFinding() != nil && status != whatif.Bad:
+		return fmt.Sprintf("has a critical finding, and exits with %d", status)
+	case status == whatif.Bad && s.State != checker.NotSafe && r.CriticalFinding() == nil, status == whatif.Good && s.State == checker.SafetyUnknown:
 		return fmt.Sprintf("shows %s, and exits with %d", s.Word(), status)
 	case (s.State == checker.NotSafe || s.State == checker.AtRisk) && s.Instruction.Action == "":
 		return "shows " + s.Word() + " without a step"
