@@ -45,8 +45,8 @@ func TestTestIsReported(t *testing.T) {
 	defer agent.Close()
 
 	for want, answer := range map[string]error{
-		"PUT /tested?error=&receiver=pager":              nil,
-		"PUT /tested?error=failed%3A+401&receiver=pager": errors.New("401"),
+		"PUT /tested?confirmed=true&error=&receiver=pager":               nil,
+		"PUT /tested?confirmed=false&error=failed%3A+401&receiver=pager": errors.New("401"),
 	} {
 		if _, err := (reported{fixedAnswer{answer}, socket}).Deliver(t.Context(), alerts.Notification{}); !errors.Is(err, answer) {
 			t.Errorf("the result is %v, want %v", err, answer)

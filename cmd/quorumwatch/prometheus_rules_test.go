@@ -142,12 +142,25 @@ func TestRulesOverTime(t *testing.T) {
 	input = append(input, object{"series": `cluster:quorumwatch_retired:info{cluster="retired"}`, "values": "_x12 1x80"})
 	expect("retired", `severity="critical"`, "-NN"+long("-"), alerts)
 
+	evaluateRules(t, "15s", input, tests)
+}
+
+// TestRulesAfterRestart evaluates the rules only every 12 hours, as if Prometheus had been stopped in between.
+func TestRulesAfterRestart(t *testing.T) {
+	evaluateRules(t, "12h", agentSeries("c", "a", "N_", 0), []map[string]any{{
+		"expr": `count(ALERTS{alertname="QuorumwatchNotSafe"})`, "eval_time": "10d", "exp_samples": []map[string]any{{"labels": "{}", "value": 1}},
+	}})
+}
+
+// evaluateRules lets Prometheus evaluate the shipped rules at an interval, on series with a sample every 15 s.
+func evaluateRules(t *testing.T, interval string, input, tests []map[string]any) {
 	rules, err := filepath.Abs("../../examples/prometheus/rules.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	promtoolTest(t, object{
-		"rule_files": []string{rules}, "evaluation_interval": "15s",
-		"tests": []object{{"interval": "15s", "input_series": input, "promql_expr_test": tests}},
+
+	promtoolTest(t, map[string]any{
+		"rule_files": []string{rules}, "evaluation_interval": interval,
+		"tests": []map[string]any{{"interval": "15s", "input_series": input, "promql_expr_test": tests}},
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,6 +77,11 @@ scrape_configs: [{job_name: quorumwatch, scrape_interval: 1s, static_configs: [{
 
 	open := boardQueries(t)
 	open = append(open, recorded(t, rules)...)
+
+	// The demo is neither muted nor shut down, and its agents keep running. TestPager has those cases.
+	open = slices.DeleteFunc(open, func(q string) bool {
+		return q == "cluster:quorumwatch_muted:info" || q == "cluster:quorumwatch_vanished:info"
+	})
 	for deadline := time.Now().Add(100 * time.Second); len(open) > 0 && time.Now().Before(deadline); time.Sleep(time.Second) {
 		var empty []string
 		for _, q := range open {
