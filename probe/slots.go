@@ -49,10 +49,11 @@ func (p *Prober) lookup(at Path) *path {
 	return p.paths[at]
 }
 
-// Past returns the figures of a path between two instants: see stats.Path.Past. They are unknown if the path does not exist or is too new.
+// Past returns the figures of a path between two instants: see stats.Path.Past. They are unknown if the path does not exist, or
+// did not exist yet at the second instant.
 func (p *Prober) Past(path Path, from, to, now time.Time) (w stats.Window, trips stats.Histogram, known bool) {
 	q := p.lookup(path)
-	if q == nil || q.start.After(from) {
+	if q == nil || !q.start.Before(to) {
 		return w, trips, false
 	}
 	q.mu.Lock()

@@ -1,9 +1,8 @@
 // Package history keeps the measurements of an agent on disk: of each of its paths and of the ring, in steps of 15 seconds
 // for a day and of five minutes for 30 days. Nothing in the judgement depends on it.
 //
-// The file is a bbolt database. Points are collected in memory and written every five minutes in one transaction, so a
-// power failure costs at most five minutes. If the disk is full or fails, the last hour stays in memory until it can be
-// written.
+// The file is a bbolt database. Points are collected in memory, and each Write stores them in one synced transaction. If
+// the disk is full or fails, the last hour stays in memory until it can be written.
 //
 // # Layout
 //
@@ -11,6 +10,9 @@
 // node id and the link number, so that new keys follow old ones and few pages are written. Each point begins with the
 // number of its fields, so that a field can be added without a new format. The bucket "meta" has the number of the format;
 // a file without one has format 1. A damaged file, or one of a later format, is renamed to NAME.old.
+//
+// The bucket "preview" has the keys and values of "15s" for the newest half minute, whose points may still change. Each
+// Write replaces it. The next run of the agent takes these points as final, because they show what led to a hard reset.
 //
 // # Time
 //

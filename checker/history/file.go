@@ -71,6 +71,9 @@ type database struct {
 	info  fs.FileInfo // It identifies the file.
 	index index
 
+	// ownPreview is false until the first write. Until then, the preview in the file is that of an earlier run.
+	ownPreview bool
+
 	mapped mapped
 }
 
@@ -96,6 +99,9 @@ func open(name string) (*database, error) {
 	}
 
 	err = guarded(db.prepare)
+	if err == nil && isNew {
+		_ = statedir.SyncDir(filepath.Dir(name)) // The file works without that, and a disk that fails is reported by the first write.
+	}
 	if err != nil && isNew && !errors.Is(err, berrors.ErrTimeout) {
 		_ = os.Remove(name) // On a full disk the file is incomplete, and the next attempt would take it for damaged.
 	}
@@ -107,7 +113,7 @@ func open(name string) (*database, error) {
 
 // create makes sure that the file exists and can be written.
 func create(name string) (fs.FileInfo, error) {
-	if err := os.MkdirAll(filepath.Dir(name), 0o750); err != nil {
+	if err := statedir.MakeDir(filepath.Dir(name)); err != nil {
 		return nil, err
 	}
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
@@ -145,6 +151,9 @@ func (db *database) examine() error {
 			return fmt.Errorf("%w: the file has %d of %d bytes", errDamaged, info.Size(), tx.Size())
 		}
 		if err := checkFormat(tx); err != nil {
+			return err
+		}
+		if err := eachValue(tx, previewed, func(time.Time, Series) {}); err != nil {
 			return err
 		}
 		return db.index.fill(tx, &db.mapped)
@@ -196,7 +205,7 @@ func (db *database) prepare() (err error) {
 	}
 
 	err = db.bolt.Update(func(tx *bbolt.Tx) error {
-		for _, name := range []string{fine.bucket, coarse.bucket, metaBucket} {
+		for _, name := range []string{fine.bucket, coarse.bucket, previewed.bucket, metaBucket} {
 			if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 				return err
 			}

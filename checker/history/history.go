@@ -38,16 +38,34 @@ const (
 
 // Add adds a point, which covers one Step.
 func (h *History) Add(s Series, p Point) {
-	begin := p.At.Truncate(fine.value)
-	key := string(fine.key(begin, s))
-
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.waiting[key] = p.append(h.waiting[key], begin)
+	p.addTo(h.waiting, s)
 }
 
-// Preview replaces the newest points, which may still change. They are never written, and only PointsUntilNow reads them.
+// addTo appends a point to its fine value.
+func (p *Point) addTo(values map[string][]byte, s Series) {
+	begin := p.At.Truncate(fine.value)
+	key := string(fine.key(begin, s))
+	values[key] = p.append(values[key], begin)
+}
+
+// Preview replaces the newest points, which may still change. Only PointsUntilNow reads them. Write stores them apart from
+// the others, and they become final when the file is opened again.
 func (h *History) Preview(points map[Series][]Point) { h.unsettled.Store(&points) }
+
+// previewValues returns the points of the last Preview as fine values.
+func (h *History) previewValues() map[string][]byte {
+	values := map[string][]byte{}
+	if unsettled := h.unsettled.Load(); unsettled != nil {
+		for s, points := range *unsettled {
+			for k := range points {
+				points[k].addTo(values, s)
+			}
+		}
+	}
+	return values
+}
 
 // Write writes the points that were added, and deletes old ones. The first call opens the file. If it has to replace an
 // unreadable file, it returns a *ReplacedError, which is ErrReplaced, but still writes the points. If that fails as well,
@@ -87,7 +105,7 @@ func (h *History) store(now time.Time) (err error) {
 		}
 	}
 
-	if err := h.db.write(h.waiting, now); err != nil {
+	if err := h.db.write(h.waiting, h.previewValues(), now); err != nil {
 		return err
 	}
 	clear(h.waiting)

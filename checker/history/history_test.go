@@ -241,3 +241,41 @@ func BenchmarkWrite(b *testing.B) {
 	}
 	b.ReportMetric(float64(info.Size())/1e6, "MB")
 }
+
+// TestPreviewSurvives checks that the next run keeps the last preview, and that no point counts twice.
+func TestPreviewSurvives(t *testing.T) {
+	file, s := filepath.Join(t.TempDir(), "history.db"), Series{Peer: 2}
+	point := func(n int) Point {
+		p := NewPath(begin.Add(time.Duration(n)*Step), statsWindow(), trips(1))
+		p.Down = checker.Seconds(time.Second)
+		return p
+	}
+	write := func(h *History) {
+		if err := h.Write(begin.Add(time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	h := New(file)
+	for n := range 3 {
+		h.Add(s, point(n))
+		h.Preview(map[Series][]Point{s: {point(n + 1)}})
+		write(h)
+	}
+
+	for run := range 2 {
+		if err := h.Close(); err != nil {
+			t.Fatal(err)
+		}
+		h = New(file)
+		write(h)
+
+		all := get(t, h, s, begin, begin.Add(time.Hour), time.Hour)
+		if len(all) != 1 || all[0].Sent != 4*300 || all[0].Down.Duration() != 4*time.Second {
+			t.Errorf("run %d has %+v, want the sum of four points", run, all)
+		}
+	}
+	if err := h.Close(); err != nil {
+		t.Fatal(err)
+	}
+}

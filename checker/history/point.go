@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
@@ -31,6 +32,7 @@ type Point struct {
 	LostForward  uint64          `json:"lost_forward,omitempty"`
 	LostBackward uint64          `json:"lost_backward,omitempty"`
 	Lossy        Lossy           `json:"lossy,omitzero"`
+	Down         checker.Seconds `json:"down,omitempty"` // how long the path carried nothing; a stopped agent does not count
 	Least        checker.Seconds `json:"rtt_min,omitempty"`
 	Median       checker.Seconds `json:"rtt_p50,omitempty"`
 	P99          checker.Seconds `json:"rtt_p99,omitempty"`
@@ -71,6 +73,25 @@ func (p *Point) SetPeriods(periods []period.Period) {
 	}
 }
 
+// SetDown notes how much of the time between two instants the path was down, given its periods.
+func (p *Point) SetDown(periods []period.Period, from, to time.Time) {
+	var down time.Duration
+	for _, x := range periods {
+		if x.Condition == period.Down {
+			begin, end := instants.Later(x.From, from), instants.Earlier(x.To, to)
+			down += max(end.Sub(begin), 0)
+			from = instants.Later(from, end) // Downtimes may overlap.
+		}
+	}
+	p.Down = min(checker.Seconds(down), p.Length)
+}
+
+// HasMargin reports whether a point of the ring says how close the token came to its timeout. While the margin is unknown,
+// a point has no gap, which must not be read as a full margin.
+func (p *Point) HasMargin() bool {
+	return p.WorstGap > 0 || p.TokenLosses > 0 || p.Quorum == checker.No
+}
+
 // NewPath returns the point of a path from the result of stats.Path.Past.
 func NewPath(at time.Time, w stats.Window, trips stats.Histogram) Point {
 	return Point{
@@ -102,6 +123,7 @@ func (p *Point) mergeNumbers(o *Point) {
 	p.Lost += o.Lost
 	p.LostForward += o.LostForward
 	p.LostBackward += o.LostBackward
+	p.Down += o.Down
 	p.TokenLosses += o.TokenLosses
 	if o.Lossy.Lost > 0 {
 		p.Lossy = p.Lossy.Worse(o.Lossy)
@@ -125,25 +147,33 @@ func (p *Point) numbers(offset time.Duration) []uint64 {
 		uint64(offset / time.Second), us(p.Length), us(p.WorstGap), p.Sent, p.Lost, p.LostForward, p.LostBackward,
 		us(p.Token), us(p.HighestGap), p.TokenLosses, uint64(p.Quorum),
 	}
-	if p.HasPeriods || p.Lossy.Lost > 0 {
+	if p.HasPeriods || p.Lossy.Lost > 0 || p.Down > 0 {
 		all = append(all, map[bool]uint64{true: 1}[p.HasPeriods])
 	}
 	if l := p.Lossy; l.Lost > 0 {
 		all = append(all, uint64(l.From.Unix()), us(l.Over), l.Lost, l.Sent)
+	} else if p.Down > 0 {
+		all = append(all, 0, 0, 0, 0)
+	}
+	if p.Down > 0 {
+		all = append(all, us(p.Down))
 	}
 
 	return all
 }
 
+// knownNumbers is the number of fields that this version reads.
+const knownNumbers = 17
+
 // setNumbers is the reverse of numbers.
-func (p *Point) setNumbers(begin time.Time, v *[16]uint64) {
+func (p *Point) setNumbers(begin time.Time, v *[knownNumbers]uint64) {
 	us := func(n uint64) checker.Seconds {
 		return checker.Seconds(min(n, uint64(MaxAge/time.Microsecond)) * uint64(time.Microsecond))
 	}
 	p.At, p.Length, p.WorstGap = begin.Add(time.Duration(v[0]%3600)*time.Second), us(v[1]), us(v[2])
 	p.Sent, p.Lost, p.LostForward, p.LostBackward = v[3], v[4], v[5], v[6]
 	p.Token, p.HighestGap, p.TokenLosses, p.Quorum = us(v[7]), us(v[8]), v[9], checker.Tri(min(v[10], uint64(checker.No)))
-	p.HasPeriods, p.Lossy = v[11] > 0, Lossy{}
+	p.HasPeriods, p.Lossy, p.Down = v[11] > 0, Lossy{}, us(v[16])
 	if v[14] > 0 {
 		p.Lossy = Lossy{time.Unix(int64(uint32(v[12])), 0), period.Count{Lost: min(v[14], v[15]), Sent: v[15], Over: us(v[13])}}
 	}
@@ -186,7 +216,7 @@ func (p *Point) takeNumbers(value []byte, begin time.Time) (rest []byte, err err
 	}
 	value = value[1:]
 
-	var numbers [16]uint64
+	var numbers [knownNumbers]uint64
 	for i := range count {
 		n, size := binary.Uvarint(value)
 		if size <= 0 {

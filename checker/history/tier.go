@@ -16,6 +16,9 @@ type tier struct {
 var (
 	fine   = tier{bucket: "15s", step: Step, value: 5 * time.Minute, keep: 24 * time.Hour}
 	coarse = tier{bucket: "5m", step: 5 * time.Minute, value: time.Hour, keep: MaxAge}
+
+	// previewed has the layout of fine, for the points that are not final yet.
+	previewed = tier{bucket: "preview", step: fine.step, value: fine.value}
 )
 
 // slot numbers the periods that the values of a tier cover, from 1970 on.

@@ -43,8 +43,8 @@ func (x index) fill(tx *bbolt.Tx, pages *mapped) error {
 	})
 }
 
-// write stores fine values, merges complete hours and makes room, in one transaction.
-func (db *database) write(values map[string][]byte, now time.Time) error {
+// write stores fine values and the preview, merges complete hours and makes room, in one transaction.
+func (db *database) write(values, preview map[string][]byte, now time.Time) error {
 	next := db.index.clone()
 
 	err := guarded(func() error {
@@ -52,13 +52,40 @@ func (db *database) write(values map[string][]byte, now time.Time) error {
 			w := writer{fine: tx.Bucket([]byte(fine.bucket)), coarse: tx.Bucket([]byte(coarse.bucket)), index: next}
 			w.fine.FillPercent = 0.95 // Keys ascend, so little is inserted later.
 			w.coarse.FillPercent = 0.95
+
+			if !db.ownPreview {
+				keep := func(key, value []byte) error { return w.add(bytes.Clone(key), value) }
+				if err := tx.Bucket([]byte(previewed.bucket)).ForEach(keep); err != nil {
+					return err
+				}
+			}
+			if err := replacePreview(tx, preview); err != nil {
+				return err
+			}
 			return w.write(values, now)
 		})
 	})
 	if err == nil {
-		db.index = next
+		db.index, db.ownPreview = next, true
 	}
 	return err
+}
+
+func replacePreview(tx *bbolt.Tx, values map[string][]byte) error {
+	if err := tx.DeleteBucket([]byte(previewed.bucket)); err != nil {
+		return err
+	}
+	bucket, err := tx.CreateBucket([]byte(previewed.bucket))
+	if err != nil {
+		return err
+	}
+
+	for key, value := range values {
+		if err := bucket.Put([]byte(key), value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writer is the state of one transaction.

@@ -85,11 +85,9 @@ func (s *State) resume(now time.Time, i *Incident) {
 // followLasting prolongs the faults that last without an alert, and ends those that are repaired. retuned says that Corosync has
 // new timers.
 func (s *State) followLasting(e *Evidence, retuned bool) {
-	const newTimers = "corosync.conf has changed the timers"
-
 	for k := range s.Open {
 		if i := &s.Open[k]; retuned && i.shown() {
-			i.note(e.Now, EventTimers, newTimers)
+			i.noteTimers(e.LossAnalysis.Tuned)
 		}
 	}
 	if !slices.ContainsFunc(s.Past, lasts) || e.Periods == s.periods && !retuned {
@@ -108,7 +106,7 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 		s.followPeriod(e, fault)
 		fault.noteRemoval(e)
 		if retuned {
-			fault.note(e.Now, EventTimers, newTimers)
+			fault.noteTimers(e.LossAnalysis.Tuned)
 		}
 
 		if !fault.Removed.IsZero() || line == nil && s.hasStopped(e, fault) {
@@ -116,6 +114,20 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 		}
 	}
 	newestFirst(s.Past)
+}
+
+// noteTimers adds a change of Corosync's timers to the timeline. The analysis reports it late, so newer events may be there.
+func (i *Incident) noteTimers(at time.Time) {
+	k := len(i.Timeline)
+	for k > 0 && i.Timeline[k-1].At.After(at) {
+		k--
+	}
+	if k == 0 && len(i.Timeline) > 0 { // The change came before the first sign of the fault.
+		return
+	}
+
+	event := Event{At: at, Kind: EventTimers, What: "corosync.conf has changed the timers"}
+	i.Timeline = shorten(slices.Insert(slices.Clone(i.Timeline), k, event))
 }
 
 func lasts(i Incident) bool { return i.Period.Lasts }

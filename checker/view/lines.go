@@ -82,20 +82,76 @@ func WorstLine(r *checker.Report) *SlowLine {
 		s.Figure = lineState(&line, line.Loss.Ratio())
 	}
 
-	has := line.Has
+	named := line.Has
 	if i != nil {
 		s.Since, _ = incident.Span(i)
-		s.Figure, s.Nodes, s.Tuned = cmp.Or(Figure(i), s.Figure), i.Fault.Where.Nodes, i.Verdict.Tuned
-		has = func(p period.Path) bool { return IncludesPath(i, incident.Path(p)) }
-	} else if k := slices.IndexFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.ID == line.Directions[0].From }); k >= 0 {
-		s.Nodes = []checker.NodeRef{r.Cluster.Nodes[k].NodeRef}
+		s.Figure, s.Nodes, s.Tuned = cmp.Or(Figure(i), s.Figure), i.Fault.Where.Nodes, tunedAt(i)
+		named = func(p period.Path) bool { return IncludesPath(i, incident.Path(p)) }
 	}
+	s.Own = faultyPath(r, &line, named)
 
-	if k := slices.IndexFunc(r.Paths, func(p checker.Path) bool { return has(period.PathOf(r.Node.ID, p.Peer.ID, p.Link)) }); k >= 0 {
-		s.Own = &r.Paths[k]
+	// The nodes of an incident may include this one, or be too many to be named.
+	if d := slices.IndexFunc(line.Directions, func(d period.Direction) bool { return named(period.PathOf(d.From, d.To, line.Link)) }); d >= 0 {
+		k := slices.IndexFunc(r.Cluster.Nodes, func(n checker.Node) bool { return n.ID == line.Directions[d].From })
+		if k >= 0 && (len(s.Nodes) == 0 || slices.Contains(s.Nodes, r.Node)) {
+			s.Nodes = []checker.NodeRef{r.Cluster.Nodes[k].NodeRef}
+		}
 	}
 
 	return s
+}
+
+// faultyPath returns the path of the reporting node that shows a fault best, or nil. The place that an incident names can
+// include healthy paths, so a path must also have the fault itself. line is zero if no path is lossy or delayed now.
+func faultyPath(r *checker.Report, line *period.Line, named func(period.Path) bool) *checker.Path {
+	pathOf := func(p *checker.Path) period.Path { return period.PathOf(r.Node.ID, p.Peer.ID, p.Link) }
+
+	var candidates []*checker.Path
+	for k := range r.Paths {
+		if p := &r.Paths[k]; named(pathOf(p)) {
+			candidates = append(candidates, p)
+		}
+	}
+
+	if len(line.Directions) > 0 {
+		// Other lines are paths whose loss differs from that of the worst one.
+		for _, l := range slices.Concat([]period.Line{*line}, r.KnownLines()) {
+			alike := l.Condition.Is(line.Condition) && period.StrayBelow*l.Loss.Ratio() >= line.Loss.Ratio()
+			if k := slices.IndexFunc(candidates, func(p *checker.Path) bool { return l.Has(pathOf(p)) }); k >= 0 && alike {
+				return candidates[k]
+			}
+		}
+		return nil
+	}
+
+	// Gaps and short queues make no line, and neither does a loss that has just ended.
+	if len(candidates) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(candidates, func(a, b *checker.Path) int {
+		x, y := lastTenMinutes(a), lastTenMinutes(b)
+		return cmp.Or(cmp.Compare(x.Lost/period.FewLost, y.Lost/period.FewLost), cmp.Compare(x.WorstGap, y.WorstGap))
+	})
+}
+
+func lastTenMinutes(p *checker.Path) checker.Window {
+	if k := slices.IndexFunc(p.Windows, func(w checker.Window) bool { return w.Length.Duration() == 10*time.Minute }); k >= 0 {
+		return p.Windows[k]
+	}
+
+	return checker.Window{}
+}
+
+// tunedAt returns when corosync.conf last changed the timers during an incident, or zero. The assessment only has the
+// time at which the new timers had been analysed.
+func tunedAt(i *checker.Incident) time.Time {
+	for _, e := range slices.Backward(i.Timeline) {
+		if e.Kind == incident.EventTimers {
+			return e.At
+		}
+	}
+
+	return i.Verdict.Tuned
 }
 
 // faultOf returns the open incident of a line's loss or delay, or nil.

@@ -111,3 +111,56 @@ func TestGrowingLine(t *testing.T) {
 		}
 	}
 }
+
+// TestDeadPathHasNoZeroLoss checks the figures of the tables in the pages, in top and in status.
+func TestDeadPathHasNoZeroLoss(t *testing.T) {
+	const gap = checker.Seconds(25 * time.Second)
+
+	for name, x := range map[string]struct {
+		path checker.Path
+		want [3]string // both directions together, forward, backward
+	}{
+		"up":           {checker.Path{State: checker.PathUp}, [3]string{"0 %", "0 %", "0 %"}},
+		"down":         {checker.Path{State: checker.PathDown, Gap: gap}, [3]string{"100 %", "100 %", "100 %"}},
+		"down one way": {checker.Path{State: checker.PathDown, Gap: gap, GapDirection: checker.DirectionForward}, [3]string{"100 %", "100 %", ""}},
+		"down in knet": {checker.Path{State: checker.PathUp, Knet: checker.KnetDisconnected}, [3]string{}},
+		"unknown":      {checker.Path{State: checker.PathUnknown, Gap: gap}, [3]string{}},
+	} {
+		r := twoNodes(checker.Window{})
+		x.path.Peer = r.Paths[0].Peer
+		r.Paths[0] = x.path
+
+		m := view.NewMatrix(r)
+		forward, backward := m.DirectionLossTexts(1, &r.Paths[0])
+		if got := [3]string{m.From(1)[0].LossText(), forward, backward}; got != x.want {
+			t.Errorf("%s: %q, want %q", name, got, x.want)
+		}
+	}
+}
+
+// TestChartHasTheFault: the place of the incident includes the healthy path to b1, which is the first one of the node.
+func TestChartHasTheFault(t *testing.T) {
+	for want, lossy := range map[string]period.Direction{"b2": {From: 1, To: 3}, "": {From: 2, To: 3}} {
+		r := twoNodes(checker.Window{})
+		b2 := checker.NodeRef{ID: 3, Name: "b2"}
+		r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{NodeRef: b2})
+		r.Paths = append(r.Paths, checker.Path{Peer: b2, State: checker.PathUp})
+		r.Lines = []period.Line{{Directions: []period.Direction{lossy}, Condition: period.Lossy, Loss: period.Count{Lost: 76, Sent: 1000}}}
+
+		changed := r.At.Add(-40 * time.Second)
+		i := checker.Incident{Key: "@0", Cause: incident.Loss, Timeline: []incident.Event{{At: changed, Kind: incident.EventTimers}}}
+		i.Verdict.Tuned = r.At
+		r.Noted = []checker.Incident{i}
+
+		line, got := view.WorstLine(r), ""
+		if line.Own != nil {
+			got = line.Own.Peer.Name
+		}
+		if got != want || want == "" && view.Names(line.Nodes) != "b1" {
+			t.Errorf("the chart has the path to %q, want %q; other charts are on %v", got, want, line.Nodes)
+		}
+		if !line.Tuned.Equal(changed) {
+			t.Errorf("corosync.conf has changed at %v, want %v", line.Tuned, changed)
+		}
+	}
+}

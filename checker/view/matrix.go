@@ -140,6 +140,39 @@ func (m *Matrix) Loss(from, to uint32, link int) float64 {
 	return 0
 }
 
+// LossText returns the present packet loss of a path, or "" if it is unknown. Loss leaves outages out, so a path that does
+// not answer would otherwise show 0 %.
+func (p *Path) LossText() string { return lossText(p.State, p.Silent, p.Loss) }
+
+// DirectionLossTexts is LossText for both directions of a path of the reporting node.
+func (m *Matrix) DirectionLossTexts(node uint32, p *checker.Path) (forward, backward string) {
+	text := func(from, to uint32, opposite checker.Direction) string {
+		state := p.State
+		if state == checker.PathDown && p.GapDirection == opposite {
+			state = checker.PathDegraded
+		}
+		if p.Knet == checker.KnetDisconnected && state == checker.PathUp {
+			state = checker.PathDown
+		}
+		return lossText(state, p.Gap.Duration(), m.Loss(from, to, p.Link))
+	}
+
+	return text(node, p.Peer.ID, checker.DirectionBackward), text(p.Peer.ID, node, checker.DirectionForward)
+}
+
+func lossText(state checker.PathState, silent time.Duration, loss float64) string {
+	switch {
+	case state == checker.PathUnknown:
+		return ""
+	case state == checker.PathDown && silent > 0:
+		return format.Loss(1)
+	case loss == 0 && (state == checker.PathDown || silent > 0): // Only knet has given it up, or its gap has just begun.
+		return ""
+	}
+
+	return format.Loss(loss)
+}
+
 // From returns the paths of a node, the worst first.
 func (m *Matrix) From(node uint32) []Path {
 	var out []Path

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 )
 
 // temporary is the beginning of the name of every file that is still being written.
@@ -48,7 +49,7 @@ func (d *Dir) setAside(file string) error {
 	return nil
 }
 
-// Replace creates the folder if needed, and replaces a file atomically.
+// Replace creates the folder if needed, and replaces a file atomically. When it returns, the new file survives a hard reset.
 func Replace(file string, write func(io.Writer) error) error {
 	f, err := createTemporary(filepath.Dir(file), filepath.Ext(file))
 	if err != nil {
@@ -61,12 +62,42 @@ func Replace(file string, write func(io.Writer) error) error {
 	}
 	if err != nil {
 		_ = os.Remove(f.Name()) // Otherwise the next start removes it.
+		return err
 	}
-	return err
+	return SyncDir(filepath.Dir(file))
 }
 
-func createTemporary(dir, extension string) (*os.File, error) {
+// SyncDir writes the names in a folder to the disk. Until then, a hard reset can undo the creation or renaming of a file,
+// even if its content was synced.
+func SyncDir(dir string) error {
+	f, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+
+	err = f.Sync()
+	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL) { // Some file systems cannot sync a folder.
+		err = nil
+	}
+	return cmp.Or(err, f.Close())
+}
+
+// MakeDir creates a folder if it is missing, so that it survives a hard reset.
+func MakeDir(dir string) error {
+	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+		return nil
+	}
 	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(dir))
+}
+
+// IsTemporary reports whether a name is that of a file that is still being written.
+func IsTemporary(name string) bool { return strings.HasPrefix(name, temporary) }
+
+func createTemporary(dir, extension string) (*os.File, error) {
+	if err := MakeDir(dir); err != nil {
 		return nil, err
 	}
 	return os.CreateTemp(dir, ownTemporary+"*"+extension)
@@ -77,7 +108,7 @@ func Sweep(dir string) {
 	entries, _ := os.ReadDir(dir) // A folder that does not exist yet has none.
 
 	for _, e := range entries {
-		left := strings.HasPrefix(e.Name(), temporary) && !strings.HasPrefix(e.Name(), ownTemporary)
+		left := IsTemporary(e.Name()) && !strings.HasPrefix(e.Name(), ownTemporary)
 		if left && e.Type().IsRegular() {
 			_ = os.Remove(filepath.Join(dir, e.Name())) // Check reports a folder that cannot be changed.
 		}

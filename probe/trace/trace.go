@@ -150,5 +150,32 @@ func (t *Trace) Cut(from, to int) *Trace {
 	return &out
 }
 
+// Extend replaces the end of t with a later Cut of the same recording, which must begin within t or at its end. It reports
+// whether the cut fits.
+func (t *Trace) Extend(later *Trace) bool {
+	_, next := t.Span()
+	offset := later.Start.Sub(t.Start).Round(t.Slot)
+	if later.Slot != t.Slot || offset < 0 || offset > t.At(next) {
+		return false
+	}
+	shift := t.SlotOf(offset)
+
+	for p, s := range later.Paths {
+		own := cmp.Or(t.Paths[p], &Series{}).cut(0, shift)
+		for v := range s.Between(0, s.Next()) {
+			own.Append(v.Len(), v.Sample)
+		}
+		t.Paths[p] = own
+	}
+
+	t.Marks = slices.DeleteFunc(t.Marks, func(m Mark) bool { return m.At >= offset })
+	for _, m := range later.Marks {
+		m.At += offset
+		t.Marks = append(t.Marks, m)
+	}
+	t.Config, t.Nodes = later.Config, later.Nodes
+	return true
+}
+
 // sorted returns the paths in order.
 func (t *Trace) sorted() []Path { return slices.SortedFunc(maps.Keys(t.Paths), Path.Compare) }

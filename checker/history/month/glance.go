@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -11,6 +13,9 @@ import (
 type Glance struct {
 	Days      [days]DayInBrief // The oldest is first.
 	Incidents int
+
+	// Missing is how much of the time since the first measurement has no data.
+	Missing checker.Seconds
 
 	// Closest is nil if nothing was measured.
 	Closest *Call
@@ -42,10 +47,13 @@ func MakeGlance(in Input) (*Glance, error) {
 	}
 	incidents := entries(in.Incidents, begin)
 
-	g := &Glance{Incidents: len(incidents)}
+	g := &Glance{Incidents: len(incidents), Missing: gaps.missingSinceFirst(now)}
 	for n := range g.Days {
 		from, to := midnight(begin, n), midnight(begin, n+1)
 		g.Days[n] = DayInBrief{from, gaps.overlapping(from, to).sum().worst}
+		if g.Days[n].Measured {
+			g.Days[n].Missing = gaps.missing(from, instants.Earlier(to, now))
+		}
 	}
 
 	if len(gaps) > 0 {

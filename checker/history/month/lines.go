@@ -32,6 +32,9 @@ type Line struct {
 
 	lossiest, slowest peak // Each is zero if the line has had nothing of the kind.
 
+	// down is the column with the longest outages that had no incident. It is zero if there were none.
+	down peak
+
 	line   line
 	series history.Series
 
@@ -47,6 +50,7 @@ type peak struct {
 	length time.Duration
 	loss   float64
 	trip   time.Duration // A hundredth of the round trips took longer.
+	down   time.Duration
 }
 
 const (
@@ -150,6 +154,18 @@ func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 			loss += 0.01
 		}
 		l.harm += time.Duration(loss * float64(x.Length))
+
+		// The times of an incident can be a little outside of the columns that have its outage.
+		const margin = time.Minute
+		listed := func(o chart.Downtime) bool {
+			return o.At.Before(x.At.Add(c.Step+margin)) && o.At.Add(o.Length+margin).After(x.At)
+		}
+		if down := x.Down.Duration(); down > 0 && !slices.ContainsFunc(l.Chart.Downtimes, listed) {
+			l.harm += down
+			if down > l.down.down {
+				l.down = peak{begin: x.At.In(r.At.Location()), length: c.Step, down: down}
+			}
+		}
 	}
 
 	for _, o := range l.Chart.Downtimes {
@@ -231,7 +247,7 @@ func (in Input) findPeaks(l *Line) (err error) {
 	var worst history.Lossy
 	for k, loss := range parts.Losses() {
 		p := &parts.Points[k]
-		this := peak{p.At.In(in.Report.At.Location()), min(c.Step, time.Hour), loss, p.P99.Duration()}
+		this := peak{begin: p.At.In(in.Report.At.Location()), length: min(c.Step, time.Hour), loss: loss, trip: p.P99.Duration()}
 		if worst = worst.Worse(p.Lossy); p.Lost > mostLost && loss > 0 && p.Lossy.Lost == 0 {
 			l.lossiest, mostLost = this, p.Lost
 		}

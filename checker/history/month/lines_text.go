@@ -17,9 +17,9 @@ func (all Lines) Answer() string {
 		return "No line has been measured yet."
 	}
 
-	switch worst := &all[max(slices.IndexFunc(all, func(l Line) bool { return l.harm > 0 }), 0)]; {
-	case worst.harm == 0:
-		return "No line was down, lossy or delayed."
+	switch worst := &all[max(slices.IndexFunc(all, Line.hadFault), 0)]; {
+	case !worst.hadFault():
+		return "No link had an outage, packet loss or high latency while it was measured."
 	case len(all) == 1:
 		return fmt.Sprintf("The only line is %s: it %s.", worst.Name, worst.faults())
 	default:
@@ -27,11 +27,17 @@ func (all Lines) Answer() string {
 	}
 }
 
+// hadFault reports whether the history or an incident shows a fault of the line. The history may lack the time of an incident.
+func (l Line) hadFault() bool { return l.harm > 0 || l.cost.faulty > 0 }
+
 // Key returns a chart that has every kind of mark of the lines, for their common legend. There must be a line.
 func (all Lines) Key() chart.Smoke {
 	key := chart.Smoke{TokenLosses: all[0].Chart.TokenLosses, Changes: all[0].Chart.Changes}
 	for k := range all {
 		key.Downtimes = append(key.Downtimes, all[k].Chart.Downtimes...)
+		if all[k].Chart.HasOutage() {
+			key.Points = all[k].Chart.Points
+		}
 	}
 
 	return key
@@ -43,18 +49,17 @@ func (l Line) Heading() string { return fmt.Sprintf("%s (%s)", format.Capital(l.
 // Summary says what the line did, and when.
 func (l Line) Summary() string {
 	switch {
-	case l.harm > 0:
+	case l.hadFault():
 		return "It " + l.faults() + "."
-	case len(l.Chart.Points) == 0:
+	case l.Chart.Measured() <= 0:
 		return "It was not measured."
 	}
 
-	return "It was never down, lossy or delayed."
+	return fmt.Sprintf("It had no outage, packet loss or high latency in the time that was measured (%s).", format.Rough(l.Chart.Measured()))
 }
 
 // faults words the loss, the downtimes and the delay of a line that has had any of them.
 func (l Line) faults() string {
-
 	var clauses []string
 	if p := l.lossiest; p.loss > 0 {
 		clauses = append(clauses, fmt.Sprintf("lost %s of its packets at worst, %s", format.Loss(p.loss), periodText(p.begin, p.length)))
@@ -69,8 +74,16 @@ func (l Line) faults() string {
 		clauses = append(clauses, text)
 	}
 
+	if p := l.down; p.down > 0 {
+		clauses = append(clauses, fmt.Sprintf("was down for %s in all %s", format.Round(p.down), periodText(p.begin, p.length)))
+	}
+
 	if p := l.slowest; p.trip > 0 {
 		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(p.trip), periodText(p.begin, p.length)))
+	}
+
+	if len(clauses) == 0 {
+		return fmt.Sprintf("had incidents for %s, but the history has no figures for them", format.Round(l.cost.faulty))
 	}
 
 	return strings.Join(clauses, ", and ")

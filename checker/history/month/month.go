@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -28,6 +29,9 @@ type Month struct {
 	Clustered bool            `json:"clustered"`
 	Node      checker.NodeRef `json:"node"`
 
+	// Missing is how much of the time since the first measurement has no data.
+	Missing checker.Seconds `json:"missing,omitempty"`
+
 	Days      []Day        `json:"days"`
 	Incidents []Entry      `json:"incidents"`
 	Changes   []Comparison `json:"changes"`
@@ -40,7 +44,7 @@ type Day struct {
 	Hours [24]Worst `json:"hours"`
 }
 
-// Worst returns the worst of the day.
+// Worst returns the worst of the day. Only its hours say how much is missing.
 func (d *Day) Worst() (worst Worst) {
 	for _, w := range d.Hours {
 		worst.add(w)
@@ -98,6 +102,7 @@ func Make(in Input) (*Month, error) {
 	m.Incidents = entries(in.Incidents, begin)
 	m.Jobs = jobs(in.Journal.Tasks, begin, gaps)
 	m.Changes = comparer{month: m, gaps: gaps, paths: paths}.compareAll(in.Journal.Changes, begin)
+	m.Missing = gaps.missingSinceFirst(r.At)
 	m.fillDays(begin, gaps)
 	return m, nil
 }
@@ -137,10 +142,22 @@ func (m *Month) fillDays(begin time.Time, gaps samples) {
 			continue
 		}
 
-		for _, s := range gaps.overlapping(d.Begin, end) {
-			d.Hours[s.from.In(begin.Location()).Hour()].add(s.worst)
-		}
+		d.fill(gaps, instants.Earlier(end, m.Made))
 		m.Days = append(m.Days, d)
+	}
+}
+
+// fill adds the samples of a day, up to an instant.
+func (d *Day) fill(gaps samples, end time.Time) {
+	hourOf := func(at time.Time) *Worst { return &d.Hours[at.In(d.Begin.Location()).Hour()] }
+
+	for _, s := range gaps.overlapping(d.Begin, end) {
+		hourOf(s.from).add(s.worst)
+	}
+	for from := d.Begin; from.Before(end); from = from.Add(time.Hour) {
+		if w := hourOf(from); w.Measured {
+			w.Missing += gaps.missing(from, instants.Earlier(from.Add(time.Hour), end))
+		}
 	}
 }
 

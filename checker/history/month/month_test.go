@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -155,7 +156,7 @@ func TestHeadlineNeedsData(t *testing.T) {
 	for want, gap := range map[string]func(time.Time) time.Duration{
 		"The history has no data yet.":           func(time.Time) time.Duration { return -1 },
 		"The lowest margin in 30 days was 75 %.": func(time.Time) time.Duration { return time.Second },
-		"in the 30 hours that were measured":     func(at time.Time) time.Duration { return time.Duration(-at.Hour()) },
+		"in the 30 hours that were measured":     func(at time.Time) time.Duration { return time.Duration(1 - 2*at.Hour()) },
 	} {
 		if got := mustMake(t, now, Input{Points: ringOf(time.Time{}, gap)}).Headline(); !strings.Contains(got, want) {
 			t.Errorf("%q, want %q", got, want)
@@ -253,9 +254,57 @@ func TestGlance(t *testing.T) {
 			if n >= unrecorded {
 				want = whole.Days[n-unrecorded].Worst()
 			}
-			if d.Worst != want {
+			if d.Missing = 0; d.Worst != want {
 				t.Errorf("%v has %+v, want %+v", d.Begin, d.Worst, want)
 			}
 		}
+	}
+}
+
+// TestTimeWithoutData: a pause of the agent and an unknown margin are missing time, and not a full margin.
+func TestTimeWithoutData(t *testing.T) {
+	now := time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
+	gap := func(at time.Time) time.Duration {
+		switch age := now.Sub(at); {
+		case age > 2*time.Hour && age <= 3*time.Hour:
+			return 0
+		case age > 10*time.Minute && age <= 30*time.Minute:
+			return -1
+		}
+		return time.Second
+	}
+
+	m := mustMake(t, now, Input{Points: ringOf(now.Add(-5*time.Hour), gap)})
+	hours := m.Days[0].Hours
+	if hours[9].Measured || hours[10].Missing != 0 || hours[11].Missing.Duration() != 20*time.Minute {
+		t.Errorf("the hours from 09:00 are %+v", hours[9:12])
+	}
+	if want := "The history has no data for 1.3 h"; !strings.Contains(m.Lead(), want) {
+		t.Errorf("%q, want %q", m.Lead(), want)
+	}
+}
+
+// TestIncidentWithoutHistory: an earlier release has lost the minutes before a fence, but has kept their incident.
+func TestIncidentWithoutHistory(t *testing.T) {
+	now := time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
+	since, ended := now.Add(-time.Hour), now.Add(-58*time.Minute)
+	in := Input{
+		Report: checkertest.Report(now, checkertest.Healthy, 2, 1),
+		Points: func(_ history.Series, from, to time.Time, step time.Duration) ([]history.Point, error) {
+			return ringOf(time.Time{}, func(time.Time) time.Duration { return time.Millisecond })(history.Series{}, from, to, step)
+		},
+		Incidents: []checker.Incident{{
+			Key: "2", Cause: incident.Loss, Place: incident.Place{Side: []uint32{2}}, TokenLosses: 6,
+			Since: since, Opened: since, Warned: ended, Ended: ended,
+		}},
+	}
+
+	g, err := MakeGlance(in)
+	if err != nil || g.Closest.TokenLosses != 6 || g.Closest.Incident == nil {
+		t.Errorf("the closest call is %+v, %v", g.Closest, err)
+	}
+	lines, err := MakeLines(in, now.Add(-2*time.Hour))
+	if want := "had incidents for 2 min"; err != nil || !strings.Contains(lines.Answer(), want) || !strings.Contains(lines[0].Summary(), want) {
+		t.Errorf("%q, %v; want %q", lines.Answer(), err, want)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -17,7 +18,13 @@ type Worst struct {
 	Share       float64         `json:"worst_share"` // This is its share of the token timeout, or of HostsLimit.
 	TokenLosses int             `json:"token_losses"`
 	NoQuorum    bool            `json:"no_quorum,omitempty"`
+
+	// Missing is how much of an hour or a day has no data, if the rest was measured.
+	Missing checker.Seconds `json:"missing,omitempty"`
 }
+
+// leastMissing is the shortest time without data that is shown. The restart of an agent takes a few seconds.
+const leastMissing = 30 * time.Second
 
 // HostsLimit takes the place of the token timeout between hosts without Corosync.
 const HostsLimit = time.Second
@@ -60,6 +67,22 @@ func (all samples) within(from, to time.Time) samples {
 	return some
 }
 
+// missing returns how much of the time between two instants has no data, or 0 if that is too short to be shown.
+func (all samples) missing(from, to time.Time) checker.Seconds {
+	if missing := to.Sub(from) - all.overlapping(from, to).sum().covered; missing >= leastMissing {
+		return checker.Seconds(missing)
+	}
+	return 0
+}
+
+// missingSinceFirst is missing from the first measurement on. It is unknown when that began within its sample.
+func (all samples) missingSinceFirst(now time.Time) checker.Seconds {
+	if len(all) == 0 {
+		return 0
+	}
+	return all.missing(all[0].to, now)
+}
+
 // sum combines samples.
 func (all samples) sum() (sum sample) {
 	for _, s := range all {
@@ -80,7 +103,30 @@ const fine = 5 * time.Minute
 
 // readRing returns the samples of the ring.
 func (in Input) readRing(from time.Time) (samples, error) {
-	return in.read([]history.Series{{}}, from, in.Report.At, fine)
+	all, err := in.read([]history.Series{{}}, from, in.Report.At, fine)
+	for k := range in.Incidents {
+		if i := &in.Incidents[k]; i.Since.After(from) && i.Since.Before(in.Report.At) {
+			all = all.withTokenLosses(i)
+		}
+	}
+	return all, err
+}
+
+// withTokenLosses adds the token losses of an incident if the history has none in its time. Releases up to 0.8 lost the
+// minutes before a fence, and a history can be replaced after damage.
+func (all samples) withTokenLosses(i *checker.Incident) samples {
+	from, to := incident.Span(i)
+	if i.TokenLosses == 0 || all.overlapping(from.Add(-fine), to.Add(fine)).sum().worst.TokenLosses > 0 {
+		return all
+	}
+
+	at := cmp.Or(i.Split, to).Truncate(fine)
+	k, found := slices.BinarySearchFunc(all, at, func(s sample, t time.Time) int { return s.from.Compare(t) })
+	if !found {
+		all = slices.Insert(all, k, sample{from: at, to: at.Add(fine)})
+	}
+	all[k].worst.add(Worst{Measured: true, Share: 1, TokenLosses: i.TokenLosses})
+	return all
 }
 
 // readPaths returns the sums of all paths of the node. Those before the last day cover an hour each, to save time.
@@ -117,7 +163,9 @@ func (in Input) read(series []history.Series, from, to time.Time, step time.Dura
 				return nil, err
 			}
 			for k := range points {
-				sums[points[k].At.Sub(from)/step].add(in.sampleOf(&points[k]))
+				if p := &points[k]; s != (history.Series{}) || p.HasMargin() {
+					sums[p.At.Sub(from)/step].add(in.sampleOf(p))
+				}
 			}
 		}
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -67,7 +68,15 @@ func (m *Month) Headline() string {
 func (m *Month) Lead() string {
 	n := len(m.Incidents)
 	count := fmt.Sprintf("%s saw %s.", m.Node.Name, format.Count(n, "incident"))
-	return strings.TrimSpace(count + " " + m.habit())
+	return strings.Join(strings.Fields(count+" "+MissingText(m.Missing)+" "+m.habit()), " ")
+}
+
+// MissingText says how much of the last 30 days has no data. It is empty if nothing is missing.
+func MissingText(missing checker.Seconds) string {
+	if missing == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The history has no data for %s, when the node was off or its agent did not measure.", format.Rough(missing.Duration()))
 }
 
 // habit describes the hours of the day in which the gaps are high again and again. It is empty if there are none.

@@ -28,7 +28,7 @@ const (
 
 // Write writes a file, after it has made room for it.
 func Write(c Config, job Job) (name string, err error) {
-	if err := os.MkdirAll(c.Dir, 0o750); err != nil {
+	if err := statedir.MakeDir(c.Dir); err != nil {
 		return "", err
 	}
 

@@ -132,11 +132,9 @@ func (r *Recorder) mark(now time.Time, status corosync.Status, rep *checker.Repo
 	}
 
 	at := now.Sub(r.grid.Begin)
-	r.checkpoints.countdown = false
 	for i := range rep.Incidents {
 		x := &rep.Incidents[i]
 		if slices.ContainsFunc(x.Resets, func(c outage.Reset) bool { return c.Node == rep.Node.ID && c.Running() }) {
-			r.checkpoints.countdown = true
 			r.open.extend(now, x.Key)
 		}
 		if x.Severity == checker.Critical && now.Sub(x.Paged) < time.Second {

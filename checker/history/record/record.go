@@ -26,8 +26,8 @@ type Recorder struct {
 	own     []ownPath
 	peers   map[uint32]*author
 
-	open        troubleSpan
-	checkpoints checkpoints
+	open       troubleSpan
+	checkpoint time.Time // The trace of open trouble was last written then.
 
 	// The marks have been made up to this state.
 	status     corosync.Status

@@ -295,13 +295,11 @@ func TestIncidents(t *testing.T) {
 func TestWritesInADay(t *testing.T) {
 	for name, test := range map[string]struct {
 		trouble     time.Duration
-		countdown   bool // in the last minute
 		least, most int
 	}{
-		"calm":                 {},
-		"one lost token":       {time.Second, false, 12, 13},
-		"all day":              {24 * time.Hour, false, 288, 320},
-		"all day, and a fence": {24 * time.Hour, true, 294, 326},
+		"calm":           {},
+		"one lost token": {time.Second, 12, 13},
+		"all day":        {24 * time.Hour, 8580, 8640},
 	} {
 		begin := time.Now()
 		r := New(begin, Config{}, "", minSlot)
@@ -313,7 +311,6 @@ func TestWritesInADay(t *testing.T) {
 			if d < test.trouble {
 				r.open.extend(begin.Add(d), "trouble")
 			}
-			r.checkpoints.countdown = test.countdown && d >= 24*time.Hour-time.Minute
 
 			age += time.Second
 			if job, ok := r.Due(begin.Add(d), false); ok && job.Open {
@@ -321,7 +318,7 @@ func TestWritesInADay(t *testing.T) {
 			}
 		}
 
-		if writes < test.least || writes > test.most || test.countdown && age > checkpointEvery {
+		if writes < test.least || writes > test.most || test.trouble == 24*time.Hour && age > checkpointEvery {
 			t.Errorf("%s: %d writes, the last %v before the end", name, writes, age)
 		}
 	}

@@ -3,7 +3,6 @@ package record
 import (
 	"time"
 
-	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -30,37 +29,8 @@ func (i *troubleSpan) extend(now time.Time, why string) {
 	i.to = now.Add(incidentAfter)
 }
 
-// A fence gives no notice, so the record is also written while trouble lasts: every checkpointEvery. To spare the disk,
-// only checkpointBurst writes follow each other that fast, and one more is earned in each checkpointRefill.
-const (
-	checkpointEvery  = 10 * time.Second
-	checkpointBurst  = 30
-	checkpointRefill = 5 * time.Minute
-)
-
-// checkpoints decides when the record is written during trouble.
-type checkpoints struct {
-	last      time.Time
-	earned    time.Time // All writes so far are earned at this time.
-	countdown bool      // The watchdog of this node counts down. That lasts a minute at most, so these writes are free.
-}
-
-// take reports whether a write is due, and counts it.
-func (c *checkpoints) take(now time.Time) bool {
-	if now.Sub(c.last) < checkpointEvery {
-		return false
-	}
-
-	if !c.countdown {
-		if c.earned.Sub(now) >= checkpointBurst*checkpointRefill {
-			return false
-		}
-		c.earned = instants.Later(c.earned, now).Add(checkpointRefill)
-	}
-
-	c.last = now
-	return true
-}
+// checkpointEvery is how often the trace is written while trouble lasts, because a fence gives no notice.
+const checkpointEvery = 10 * time.Second
 
 // Job is the trace of an incident that has yet to be written.
 type Job struct {
@@ -76,8 +46,11 @@ type Job struct {
 func (r *Recorder) Due(now time.Time, end bool) (job Job, ok bool) {
 	span := r.open
 	goesOn := !end && now.Before(span.to) && now.Sub(span.from) < incidentMax
-	if span.from.IsZero() || goesOn && !r.checkpoints.take(now) {
+	if span.from.IsZero() || goesOn && now.Sub(r.checkpoint) < checkpointEvery {
 		return Job{}, false
+	}
+	if goesOn {
+		r.checkpoint = now
 	}
 
 	// The first slot names the file, so it stays the same while a short record forgets its beginning.

@@ -12,6 +12,7 @@
 package lines
 
 import (
+	"cmp"
 	"math"
 	"reflect"
 	"slices"
@@ -35,6 +36,9 @@ type Input struct {
 
 	// Running is the cluster with the timers of the running daemon.
 	Running model.Cluster
+
+	// Changed is when the daemon got those timers, or zero if that is unknown. An analysis can begin much later.
+	Changed time.Time
 
 	// Written returns the cluster of corosync.conf, from which a mitigation starts.
 	Written func() (whatif.Cluster, error)
@@ -96,7 +100,7 @@ const (
 func (s *Analyzer) Analyze(in Input) *incident.LossAnalysis {
 	if c := in.Running.WithGuests(nil); !reflect.DeepEqual(c, s.cluster) { // Guests come and go, and have little effect.
 		if !s.tuned.IsZero() && !sameTimers(c, s.cluster) {
-			s.retuned = in.Now
+			s.retuned = cmp.Or(in.Changed, in.Now)
 		}
 		s.cluster, s.tuned = c, in.Now
 		s.mitigated = s.mitigation.isMetBy(s.simulator(in))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
@@ -96,10 +97,38 @@ func (c Smoke) packetsPerProbe() float64 {
 	return 2
 }
 
-// Losses returns the share of the packets that each point has lost: that of its lossy period, or else that of its stray packets.
-func (c Smoke) Losses() []float64 {
-	const downtimeFrom = format.Seconds(150 * time.Millisecond)
+// leastSilence is the shortest gap that stray lost packets do not explain.
+const leastSilence = format.Seconds(time.Second)
 
+// Unanswered returns for how long a point had no answers, although its path is not known to have been down. The agent at
+// the other end may have been stopped, and releases up to 0.8 did not store the difference.
+func Unanswered(p *history.Point) time.Duration {
+	if p.Down > 0 || p.Lost == 0 || p.WorstGap < leastSilence {
+		return 0
+	}
+
+	lost := time.Duration(float64(p.Length) * float64(p.Lost) / float64(max(p.Sent, p.Lost)))
+	if p.Lossy.Lost > 0 { // Most of the lost probes may belong to the lossy period.
+		return min(lost, p.WorstGap.Duration())
+	}
+
+	return lost
+}
+
+// precedesSilence reports whether the lost probes of a point are the first ones of a silence in the next point. Probes are
+// counted in steps of five seconds, which do not begin with the points.
+func (c Smoke) precedesSilence(k int) bool {
+	if k+1 == len(c.Points) || c.Points[k].Lost <= period.FewLost {
+		return false
+	}
+	next := &c.Points[k+1]
+
+	return next.At.Equal(c.Points[k].At.Add(c.Step)) && next.Lost > 0 && next.WorstGap >= leastSilence
+}
+
+// Losses returns the share of the packets that each point has lost outside of outages: that of its lossy period, or else that
+// of its stray packets. Whoever shows these figures must also show Point.Down and Unanswered.
+func (c Smoke) Losses() []float64 {
 	// Later points have the whole count of a period.
 	whole := map[int64]history.Lossy{}
 	for k := range c.Points {
@@ -114,7 +143,8 @@ func (c Smoke) Losses() []float64 {
 		switch p := &c.Points[k]; {
 		case p.Lossy.Lost > 0:
 			all[k] = whole[p.Lossy.From.Unix()].Ratio()
-		case p.Lost == 0, p.HasPeriods && p.WorstGap >= downtimeFrom:
+		case p.Lost == 0, p.Down > 0:
+		case p.HasPeriods && (p.WorstGap >= leastSilence || c.precedesSilence(k)):
 		case p.Lost >= p.Sent:
 			all[k] = 1
 		default:
@@ -125,28 +155,65 @@ func (c Smoke) Losses() []float64 {
 	return all
 }
 
+// Measured returns for how long the state of the path is known.
+func (c Smoke) Measured() (sum time.Duration) {
+	for k := range c.Points {
+		sum += c.Points[k].Length.Duration() - Unanswered(&c.Points[k])
+	}
+
+	return sum
+}
+
+// LossText sums up the packet loss, such as "up to 2.4 %, and 100 % for 25 s". It claims nothing about times without data.
+func (c Smoke) LossText() string {
+	var down, listed, unanswered time.Duration
+	for k := range c.Points {
+		down, unanswered = down+c.Points[k].Down.Duration(), unanswered+Unanswered(&c.Points[k])
+	}
+	for _, o := range c.Downtimes {
+		listed += o.Length
+	}
+
+	var parts []string
+	if most := (Scale{}).Widen(c).Loss; most > 0 {
+		parts = append(parts, "up to "+format.Loss(most))
+	}
+	if down = max(down, listed); down > 0 {
+		parts = append(parts, "100 % for "+format.Round(down))
+	} else if unanswered > 0 {
+		parts = append(parts, "no answer for "+format.Round(unanswered))
+	}
+
+	switch {
+	case len(parts) > 0:
+		return strings.Join(parts, ", and ")
+	case len(c.Points) == 0:
+		return "not recorded"
+	}
+
+	return "none in " + format.Rough(c.Measured()) + " of data"
+}
+
+// HasOutage reports whether the chart shows an outage.
+func (c Smoke) HasOutage() bool {
+	return len(c.Downtimes) > 0 || slices.ContainsFunc(c.Points, func(p history.Point) bool { return p.Down > 0 })
+}
+
 // SVG draws the chart.
 func (c Smoke) SVG() template.HTML {
-	losses := c.Losses()
-	own, scale := Scale{}.Widen(c), c.Scale.Widen(c)
-	slowest, mostLost := own.Trip, own.Loss
+	losses, scale := c.Losses(), c.Scale.Widen(c)
 
-	trips, loss := "Round trip, up to "+format.Time(slowest.Duration()), "Loss, up to "+format.Loss(mostLost)
-	switch {
-	case len(c.Points) == 0:
-		trips, loss = "Round trip: not recorded", "Loss: not recorded"
-	case mostLost == 0:
-		loss = "Loss: none"
+	trips, loss := "Round trip: not recorded", "Loss: "+c.LossText()
+	if slowest := (Scale{}).Widen(c).Trip; slowest > 0 {
+		trips = "Round trip, up to " + format.Time(slowest.Duration())
 	}
-	if len(c.Downtimes) > 0 {
-		loss += ", apart from " + format.Count(len(c.Downtimes), "outage")
-	}
+	missing := c.shade(c.Missing(c.Points))
 
 	f := newFrame(c.Axis, bottom, c.Title+". "+trips+". "+loss)
 	f.label(0, 14, trips)
 	f.label(0, lossTop-6, loss)
-	f.panel("bars", tripsTop, tripsHeight, c.trips(scale.Trip, losses))
-	f.panel("bars", lossTop, lossHeight, c.bars(scale.Loss, losses))
+	f.panel("bars", tripsTop, tripsHeight, missing+c.trips(scale.Trip, losses))
+	f.panel("bars", lossTop, lossHeight, missing+c.silences()+c.bars(scale.Loss, losses))
 	c.marks(f)
 
 	return f.finish()
@@ -155,7 +222,7 @@ func (c Smoke) SVG() template.HTML {
 // slowTrip returns the top of a point's spread. Answers that were held up and arrive at once are missing in its quantiles,
 // but their wait is a gap without loss.
 func slowTrip(p *history.Point) format.Seconds {
-	if p.Lost > 0 {
+	if p.Lost > 0 || p.Down > 0 {
 		return p.P99
 	}
 
@@ -170,11 +237,50 @@ func (c Smoke) trips(slowest format.Seconds, losses []float64) string {
 	for k := range c.Points {
 		if p := &c.Points[k]; p.Median > 0 {
 			fmt.Fprintf(&spread, "M%d %.1fh1V%.1fh-1z", c.column(p.At), y(slowTrip(p)), y(p.Least))
-			fmt.Fprintf(&medians, `<path class="median %s" d="M%d %.1fh1"/>`, classOf(losses[k]), c.column(p.At), y(p.Median))
+			fmt.Fprintf(&medians, `<path class="median %s" d="M%d %.1fh1"/>`, c.medianClass(p, losses[k]), c.column(p.At), y(p.Median))
 		}
 	}
 
 	return `<path class="spread" d="` + spread.String() + `"/>` + medians.String()
+}
+
+// medianClass returns the colour of a median. It is never green where the path was down, or gave no answers for long.
+func (c Smoke) medianClass(p *history.Point, loss float64) string {
+	loss = max(loss, format.Ratio(p.Down.Duration(), p.Length.Duration()))
+
+	overlaps := func(o Downtime) bool { return o.At.Before(p.At.Add(c.Step)) && o.At.Add(o.Length).After(p.At) }
+	if k := slices.IndexFunc(c.Downtimes, overlaps); k >= 0 {
+		loss = max(loss, format.Ratio(c.Downtimes[k].Length, c.Step))
+	}
+	if loss == 0 && c.IsUnanswered(p) {
+		return "unanswered"
+	}
+
+	return classOf(min(loss, 1))
+}
+
+// IsUnanswered reports whether so much of a column had no answers that it must not look healthy. The restart of an agent
+// should not colour a column of several hours.
+func (c Smoke) IsUnanswered(p *history.Point) bool {
+	return Unanswered(p) > min(c.Step/50, time.Minute)
+}
+
+// silences returns a full bar for each point in which the path was down or gave no answers.
+func (c Smoke) silences() string {
+	var b strings.Builder
+	for k := range c.Points {
+		p := &c.Points[k]
+		class, text := "critical", "down for "+format.Round(p.Down.Duration())
+		if c.IsUnanswered(p) {
+			class, text = "missing", "no answer for "+format.Round(Unanswered(p))
+		} else if p.Down == 0 {
+			continue
+		}
+		fmt.Fprintf(&b, `<path class="%s" d="M%d 0h1v100h-1z"><title>%s: %s</title></path>`,
+			class, c.column(p.At), p.At.In(c.To.Location()).Format("2 Jan 15:04:05"), text)
+	}
+
+	return b.String()
 }
 
 // bars returns a bar for each loss.

@@ -77,10 +77,43 @@ func TestLossIsThatOfPeriods(t *testing.T) {
 		{Sent: 300, Lost: 1, HasPeriods: true},
 		{Sent: 300, Lost: 9, HasPeriods: true, Lossy: history.Lossy{From: began, Count: period.Count{Lost: 12, Sent: 100}}},
 		{Sent: 300, Lost: 70, HasPeriods: true, Lossy: history.Lossy{From: began, Count: period.Count{Lost: 90, Sent: 1000}}},
-		{Sent: 300, Lost: 200, HasPeriods: true, WorstGap: format.Seconds(10 * time.Second)},
+		{Sent: 300, Lost: 200, HasPeriods: true, WorstGap: format.Seconds(10 * time.Second), Down: format.Seconds(10 * time.Second)},
 	}}
 
 	if got, want := c.Losses(), []float64{1.0 / 600, 0.09, 0.09, 0}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// TestSilenceIsNotHealthy: a time without answers is neither green nor "none", whether or not its cause is known.
+func TestSilenceIsNotHealthy(t *testing.T) {
+	const second = format.Seconds(time.Second)
+
+	for want, point := range map[string]history.Point{
+		"Loss: 100 % for 12 s":     {Lost: 240, WorstGap: 12 * second, Down: 12 * second},
+		"Loss: 100 % for 300 ms":   {Lost: 6, WorstGap: 3 * second / 10, Down: 3 * second / 10},
+		"Loss: no answer for 12 s": {Lost: 240, WorstGap: 12 * second},
+		"Loss: up to 0.50 %":       {Lost: 3, WorstGap: second / 5},
+	} {
+		point.At, point.Length, point.Sent, point.HasPeriods = begin, 15*second, 300, true
+		point.Median, point.P99 = second/1000, second/1000
+		c := Smoke{Axis: Axis{From: begin, To: begin.Add(time.Minute), Step: history.Step}, Points: []history.Point{point}}
+
+		if svg := string(c.SVG()); !strings.Contains(svg, want) || strings.Contains(svg, "median none") {
+			t.Errorf("want %q and nothing green:\n%s", want, svg)
+		}
+	}
+}
+
+func TestMissing(t *testing.T) {
+	at := func(minutes int) time.Time { return begin.Add(time.Duration(minutes) * time.Minute) }
+	point := func(from int, length time.Duration) history.Point {
+		return history.Point{At: at(from), Length: format.Seconds(length)}
+	}
+
+	axis := Axis{From: begin, To: at(20), Step: time.Minute}
+	got := axis.Missing([]history.Point{point(2, 5*time.Minute), point(7, time.Minute), point(11, time.Second), point(12, time.Minute)})
+	if want := []Span{{at(8), at(11)}, {at(13), at(19)}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -22,6 +22,8 @@ type Timeline struct {
 	Bars  []Bar  // ascending
 	Flags []Flag
 	Empty string // label of the time before the first bar
+
+	Missing []Span // times without data after the first bar
 }
 
 // Bar is the value of one Step.
@@ -83,13 +85,18 @@ func (t Timeline) SVG() template.HTML {
 	}
 
 	f := newFrame(t.Axis, above+bars, t.summary())
-	f.panel(class, above, bars, t.paths())
+	f.panel(class, above, bars, t.shade(t.Missing)+t.paths())
 	if t.Limit {
 		fmt.Fprintf(f, `<line class="limit" x2="100%%" y1="%d.5" y2="%d.5"/>`, above, above)
 	}
 	f.label(0, 14, t.Top)
 	if t.Empty != "" && (len(t.Bars) == 0 || t.x(t.Bars[0].At) > 25) {
 		f.label(8, above+bars/2, t.Empty)
+	}
+	for _, s := range t.Missing {
+		if t.x(s.To)-t.x(s.From) > 15 {
+			fmt.Fprintf(f, `<text x="%.1f%%" y="%d" text-anchor="middle">no data</text>`, (t.x(s.From)+t.x(s.To))/2, above+bars/2)
+		}
 	}
 	for _, flag := range flags {
 		fmt.Fprintf(f, `<svg class="flag" x="%.2f%%" y="23"><a href="%s" class="%s"><title>%s</title>%s</a></svg>`,
@@ -159,7 +166,12 @@ func (t Timeline) summary() string {
 			most = b
 		}
 	}
-	return fmt.Sprintf("%s: highest at %s, %s", t.Title, t.clock(most.At), most.Text)
+
+	text := fmt.Sprintf("%s: highest at %s, %s", t.Title, t.clock(most.At), most.Text)
+	if len(t.Missing) > 0 {
+		text += "; a part of the time has no data"
+	}
+	return text
 }
 
 // clock formats an instant with the precision that the length of the chart needs.

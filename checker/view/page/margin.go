@@ -40,7 +40,9 @@ func (o Overview) ring(axis chart.Axis) template.HTML {
 		Top: "Token timeout: " + format.Time(token), Empty: "not recorded",
 	}
 
-	for _, p := range o.points(history.Series{}, axis) {
+	points := slices.DeleteFunc(slices.Clone(o.points(history.Series{}, axis)), func(p history.Point) bool { return !p.HasMargin() })
+	t.Missing = axis.Missing(points)
+	for _, p := range points {
 		bar := marginBar(&p, token)
 		bar.At = p.At.In(axis.To.Location())
 		t.Bars = append(t.Bars, bar)

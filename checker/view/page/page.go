@@ -88,7 +88,6 @@ func New(text string) *template.Template {
 		"unbroken":    strings.NewReplacer(" %", "\u00a0%").Replace,
 		"percent":     func(x float64) string { return fmt.Sprintf("%.1f%%", 100*x) },
 		"share":       format.Percent,
-		"loss":        format.Loss,
 		"time":        format.Time,
 		"clock":       func(t time.Time) string { return t.Format("15:04:05") },
 		"date":        func(t time.Time) string { return t.Format("2 Jan 15:04") },

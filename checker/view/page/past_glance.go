@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"strings"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/view"
@@ -26,9 +27,9 @@ type glanceView struct {
 // Cells returns a bar for each day.
 func (v glanceView) Cells() (cells []cell) {
 	for n, d := range v.Days {
-		text := d.Begin.Format("Mon 2 Jan: ") + describe(d.Worst, true)
-		x := percent(float64(n) / float64(len(v.Days)))
-		cells = append(cells, cell{X: x, Class: class(d.Worst, true), Y: top(d.Worst, true), Text: text})
+		c := newCell(float64(n)/float64(len(v.Days)), d.Worst, 24*time.Hour, true)
+		c.Text = d.Begin.Format("Mon 2 Jan: ") + describe(d.Worst, true)
+		cells = append(cells, c)
 	}
 	return cells
 }
@@ -48,6 +49,9 @@ func (v glanceView) Scope() string {
 	}
 	return text
 }
+
+// MissingText says how much time has no data, which may have had a closer call. It is empty if nothing is missing.
+func (v glanceView) MissingText() string { return month.MissingText(v.Missing) }
 
 // CallClass grades the closest call.
 func (v glanceView) CallClass() string { return class(v.Closest.Worst, true) }

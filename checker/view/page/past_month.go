@@ -38,6 +38,8 @@ type dayRow struct {
 type cell struct {
 	X, Class, Text string
 	Y              string // The bar begins here.
+	Width          string // The bar is narrower if a part of the time has no data.
+	Dotted         bool   // All or a part of the time has no data.
 	Sign           string
 }
 
@@ -120,6 +122,17 @@ func top(w month.Worst, clustered bool) string {
 	return percent(min(w.Share, 1-leastBar))
 }
 
+// newCell returns the cell of an hour or a day, without its text. x is its position from 0 to 1.
+func newCell(x float64, w month.Worst, length time.Duration, clustered bool) cell {
+	const narrowest, widest = 0.2, 0.75 // Both the bar and the missing part must be visible.
+
+	c := cell{X: percent(x), Class: class(w, clustered), Y: top(w, clustered), Width: "100%", Dotted: !w.Measured}
+	if w.Missing > 0 && c.Class != "critical" {
+		c.Width, c.Dotted = percent(min(max(1-format.Ratio(w.Missing.Duration(), length), narrowest), widest)), true
+	}
+	return c
+}
+
 // cells returns the hours of a day that have begun.
 func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
 	isToday := d == &v.Days[len(v.Days)-1]
@@ -128,7 +141,7 @@ func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
 			break
 		}
 
-		c := cell{X: percent(float64(hour) / 24), Class: class(w, v.Clustered), Y: top(w, v.Clustered)}
+		c := newCell(float64(hour)/24, w, time.Hour, v.Clustered)
 		c.Text = fmt.Sprintf("%s %02d:00: %s", d.Begin.Format("2 Jan"), hour, describe(w, v.Clustered))
 		for _, n := range notes {
 			if n.Sign != "" && n.At.Hour() == hour && c.Class != "critical" {
@@ -154,6 +167,9 @@ func describe(w month.Worst, clustered bool) string {
 
 	if w.NoQuorum {
 		text += ", no quorum"
+	}
+	if w.Missing > 0 {
+		text += "; no data for " + format.Rough(w.Missing.Duration())
 	}
 	return text
 }

@@ -49,14 +49,12 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 	points := o.points(s, axis)
 	token, slowest, mostLost := r.Timeouts.Token.Duration(), time.Duration(0), 0.0
 	lost := map[*history.Point]float64{}
-	for i, loss := range (chart.Smoke{Points: points}).Losses() {
+	smoke := chart.Smoke{Axis: axis, Points: points}
+	for i, loss := range smoke.Losses() {
 		lost[&points[i]] = loss
 		slowest, mostLost = max(slowest, points[i].P99.Duration()), max(mostLost, loss)
 	}
-	lossScale, lossText := max(mostLost, 0.01), "none"
-	if mostLost > 0 {
-		lossText = "up to " + format.Loss(mostLost)
-	}
+	lossScale := max(mostLost, 0.01)
 
 	clustered := token > 0
 	limit := "token lost at " + format.Time(token)
@@ -67,7 +65,7 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 		limit = format.Time(token)
 	}
 	draw := func(title, top string, limit bool, bar func(p *history.Point) chart.Bar) Titled {
-		t := chart.Timeline{Axis: axis, Title: title, Top: top, Limit: limit, Empty: "not recorded"}
+		t := chart.Timeline{Axis: axis, Title: title, Top: top, Limit: limit, Empty: "not recorded", Missing: axis.Missing(points)}
 		for i := range points {
 			b := bar(&points[i])
 			b.At = points[i].At.In(axis.To.Location())
@@ -84,14 +82,22 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 			}
 			return b
 		}),
-		draw("Packets lost", lossText, false, func(p *history.Point) chart.Bar {
-			return chart.Bar{
-				Height: lost[p] / lossScale, Mark: view.Warning,
-				Text: fmt.Sprintf("%s; %d of %d probes had no answer: %d were lost on the way to the peer, %d on the way back",
-					format.Loss(lost[p]), p.Lost, p.Sent, p.LostForward, p.LostBackward),
+		draw("Packets lost", smoke.LossText(), false, func(p *history.Point) chart.Bar {
+			b := chart.Bar{Height: lost[p] / lossScale, Mark: view.Warning, Text: format.Loss(lost[p])}
+			switch {
+			case p.Down > 0:
+				b = chart.Bar{Height: 1, Mark: view.Critical, Text: "down for " + format.Round(p.Down.Duration())}
+			case lost[p] == 0 && smoke.IsUnanswered(p):
+				b = chart.Bar{Height: 1, Mark: view.Unknown, Text: "no answer for " + format.Round(chart.Unanswered(p))}
 			}
+			b.Text += fmt.Sprintf("; %d of %d probes had no answer: %d were lost on the way to the peer, %d on the way back",
+				p.Lost, p.Sent, p.LostForward, p.LostBackward)
+			return b
 		}),
 		draw("Round trips: median and 99th percentile", format.Time(slowest), false, func(p *history.Point) chart.Bar {
+			if p.Median == 0 {
+				return chart.Bar{Mark: view.Unknown, Text: "no answer"}
+			}
 			top := float64(max(slowest, 1))
 			return chart.Bar{
 				Height: float64(p.P99) / top, Inner: float64(p.Median) / top, Mark: view.Fine,

@@ -57,7 +57,7 @@ func (o Overview) smoke(line *view.SlowLine) *chart.Smoke {
 	axis := o.axis(length, stepOf(length))
 
 	c := &chart.Smoke{
-		Title:  fmt.Sprintf("%s to %s, link %d", r.Node.Name, path.Peer.Name, path.Link),
+		Title:  fmt.Sprintf("%s to %s on link %d", r.Node.Name, path.Peer.Name, path.Link),
 		Axis:   axis,
 		Points: o.points(history.Series{Peer: path.Peer.ID, Link: path.Link}, axis),
 	}

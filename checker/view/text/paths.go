@@ -30,7 +30,7 @@ func (p *printer) paths() {
 		}
 		if w := lastMinute(path); w.Covered > 0 && path.State != checker.PathUnknown {
 			worst = format.Time(w.WorstGap.Duration())
-			forward, backward = format.Loss(m.Loss(p.r.Node.ID, path.Peer.ID, path.Link)), format.Loss(m.Loss(path.Peer.ID, p.r.Node.ID, path.Link))
+			forward, backward = m.DirectionLossTexts(p.r.Node.ID, path)
 			if w.RTT.Count > 0 {
 				p50, p99, jitter = format.Time(w.RTT.P50.Duration()), format.Time(w.RTT.P99.Duration()), format.Time(w.Jitter.Duration())
 			}

@@ -83,6 +83,7 @@ func appendPoints(b []byte, points []history.Point) []byte {
 			lossy, _ := json.Marshal(p.Lossy) // Its times come from the history.
 			b = append(append(b, `,"lossy":`...), lossy...)
 		}
+		optionalSeconds(`,"down":`, p.Down)
 		optionalSeconds(`,"rtt_min":`, p.Least)
 		optionalSeconds(`,"rtt_p50":`, p.Median)
 		optionalSeconds(`,"rtt_p99":`, p.P99)

@@ -115,7 +115,7 @@ func newAgent(c Config, o *outer) *Agent {
 	memoryStore := newMemoryStore(a.state, c.Trace, c.Log)
 	historyTask := &historian{
 		history: a.history, state: a.state, reports: a.reports, plans: a.planner.Latest, probes: a.probes,
-		wallClock: c.Probe.Wall, log: c.Log,
+		faults: &memoryStore.faults, wallClock: c.Probe.Wall, log: c.Log,
 	}
 
 	a.judge = newJudge(c, sources{

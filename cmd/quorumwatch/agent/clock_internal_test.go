@@ -35,7 +35,7 @@ func TestMovesSurviveRestarts(t *testing.T) {
 		}
 
 		j.merged.plan = &plan{config: &corosync.Config{}}
-		j.queueMemory(false)
+		j.queueMemory(dueFiles{memory: true})
 		m = <-j.memoryStore.queue
 	}
 }

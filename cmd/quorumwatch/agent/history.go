@@ -17,25 +17,27 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// historyWriter adds points to the history once they are final.
+// historian adds points to the history once they are final, and shows the newer ones as its preview.
 type historian struct {
 	history   *history.History
 	state     *statedir.Dir
 	reports   *latestReport
 	plans     func() *plan
 	probes    *probes
+	faults    *faultWatch
 	wallClock func() time.Time // It is nil for time.Now.
 	log       zerolog.Logger
 
 	ringPast atomic.Pointer[[]history.Point] // It holds the ring's last day until the judge takes it.
 
-	next    time.Time    // start of the next point of each path, by the wall clock
-	prober  *keyedProber // the last one that recall has filled
-	ring    history.Point
-	losses  uint64    // last value of Corosync's counter of token losses
-	counted bool      // losses is valid
-	failed  bool      // the last write failed
-	written time.Time // when it was tried
+	next     time.Time    // start of the next point of each path, by the wall clock
+	prober   *keyedProber // the last one that recall has filled
+	ring     history.Point
+	ringFrom time.Time // start of the measured part of ring, by the wall clock
+	losses   uint64    // last value of Corosync's counter of token losses
+	counted  bool      // losses is valid
+	failed   bool      // the last write failed
+	written  time.Time // when it was tried
 
 	// The history uses the wall clock, which can be set at any time; measurements use the monotonic one. These are readings
 	// of both at the same instant.
@@ -45,17 +47,17 @@ type historian struct {
 // HistoryFile is the file of the history in state_dir.
 const HistoryFile = "history.db"
 
-// historyEvery is how often it is written.
+// historyEvery is how often it is written on a healthy cluster. During a fault, each step writes it.
 const historyEvery = 5 * time.Minute
 
 // run records the paths and the ring.
 func (h *historian) run(ctx context.Context, liveness *liveness) error {
 	h.readClocks()
-	h.next = h.wall.Truncate(history.Step).Add(history.Step)
+	h.next = h.wall.Truncate(history.Step)
 	h.write()
 	h.recallRing()
 
-	for liveness.pause(ctx, history.Step/3) {
+	for liveness.pause(ctx, checkpointEvery) {
 		h.readClocks()
 		h.step()
 	}
@@ -89,6 +91,7 @@ func (h *historian) step() {
 	}
 
 	due := h.now.Sub(h.written) > historyEvery+history.Step || h.failed && h.now.Sub(h.written) >= stateEvery
+	due = due || h.faults.active(h.now) && !h.failed
 	for h.wall.Sub(h.next) >= history.Step+stats.SettledAfter {
 		h.eachPath(h.next, h.history.Add)
 		h.next = h.next.Add(history.Step)
@@ -139,16 +142,24 @@ func (h *historian) takeRingPast() []history.Point {
 
 // note updates the point of the ring, and adds it when the next one begins.
 func (h *historian) note(r *checker.Report) {
-	if at := r.At.Round(0).Add(h.wall.Sub(h.now.Round(0))).Truncate(history.Step); !at.Equal(h.ring.At) {
+	wall := r.At.Round(0).Add(h.wall.Sub(h.now.Round(0)))
+	if at := wall.Truncate(history.Step); !at.Equal(h.ring.At) {
+		from := instants.Later(at, wall.Add(-checkpointEvery))
+		if at.Equal(h.ring.At.Add(history.Step)) { // The agent has run without a pause, so the last point is complete.
+			h.ring.Length, from = checker.Seconds(at.Sub(h.ringFrom)), at
+		}
 		if h.ring.Length > 0 {
 			h.history.Add(history.Series{}, h.ring)
 		}
-		h.ring = history.Point{At: at, Length: checker.Seconds(history.Step)}
+		h.ring, h.ringFrom = history.Point{At: at}, from
 	}
+
 	p := &h.ring
+	p.Length = checker.Seconds(max(wall.Sub(h.ringFrom), time.Millisecond))
 	p.Token = r.Timeouts.Token
 	if r.Margin.Known {
 		p.WorstGap = max(p.WorstGap, checker.Seconds((1-r.Margin.Now)*float64(r.Timeouts.Token)))
+		p.WorstGap = max(p.WorstGap, checker.Seconds(time.Microsecond)) // A point without a gap has an unknown margin.
 	}
 	if len(r.Margin.Windows) > 0 {
 		p.HighestGap = max(p.HighestGap, r.Margin.Windows[0].WorstGap)
@@ -178,11 +189,24 @@ func (h *historian) eachPath(at time.Time, take func(history.Series, history.Poi
 		if w, trips, known := prober.Past(path, from, to, h.now); known {
 			point := history.NewPath(at, w, trips)
 			if rep != nil {
-				point.SetPeriods(rep.Periods.Course(period.PathOf(rep.Node.ID, peer.node, peer.link)).Between(from, to))
+				periods := rep.Periods.Course(period.PathOf(rep.Node.ID, peer.node, peer.link)).Between(from, to)
+				point.SetPeriods(periods)
+				point.SetDown(append(periods, presentDowntime(rep, peer.node, peer.link, h.now)), from, to)
 			}
 			take(history.Series{Peer: peer.node, Link: peer.link}, point)
 		}
 	}
+}
+
+// presentDowntime returns the time for which a path has been down, or zero. Its periods have that only some seconds later.
+func presentDowntime(rep *checker.Report, node uint32, link int, now time.Time) period.Period {
+	for k := range rep.Paths {
+		p := &rep.Paths[k]
+		if down := p.State == checker.PathDown && !p.Downtime.IsZero(); down && p.Peer.ID == node && p.Link == link {
+			return period.Period{Condition: period.Down, From: p.Downtime, To: instants.Earlier(rep.At.Add(time.Second), now)}
+		}
+	}
+	return period.Period{}
 }
 
 // recall fills the windows of a new prober with the last hour, so that they continue after a restart.

@@ -152,7 +152,7 @@ func (j *judgeTask) end() {
 	j.recording.flush(time.Now(), true)
 	close(j.traces.jobs)
 
-	j.queueMemory(true)
+	j.queueMemory(dueFiles{memory: true, record: true})
 	close(j.memoryStore.queue)
 }
 

@@ -29,11 +29,18 @@ type lossAnalyzer struct {
 	agreed  agreedMitigation
 	hurry   signal
 	down    downWatch
+	timers  atomic.Pointer[timersChange]
 
 	analyzer lines.Analyzer
 
 	// Only the judge uses these. It has last asked for an analysis at this time, for the lines that began at that one.
 	hurried, linesFrom time.Time
+}
+
+// timersChange is the cluster with Corosync's present timers, and when the judge first saw them.
+type timersChange struct {
+	cluster *model.Cluster
+	at      time.Time
 }
 
 // analysisResult is an analysis, and what it was made for.
@@ -81,6 +88,9 @@ func (s *lossAnalyzer) disagrees() bool {
 // follow asks for an analysis if loss has just begun, grown or ended, the timers have changed, or a link beside a persistent fault has failed
 // or returned. The judge calls it in each step.
 func (s *lossAnalyzer) follow(now time.Time, rep *checker.Report) {
+	if was, is := valueOf(&s.timers).cluster, s.cluster(); is != nil && (was == nil || timersDiffer(was, is)) {
+		s.timers.Store(&timersChange{is, now})
+	}
 	if now.Sub(s.hurried) < analysisSoon {
 		return
 	}
@@ -130,7 +140,20 @@ func faultsOf(rep *checker.Report) []checker.Incident {
 func (s *lossAnalyzer) timersChanged() bool {
 	was, is := valueOf(&s.newest).cluster, s.cluster()
 
-	return was != nil && is != nil && (was.Timeouts != is.Timeouts || !reflect.DeepEqual(was.Links, is.Links))
+	return was != nil && is != nil && timersDiffer(was, is)
+}
+
+func timersDiffer(a, b *model.Cluster) bool {
+	return a != b && (a.Timeouts != b.Timeouts || !reflect.DeepEqual(a.Links, b.Links))
+}
+
+// changedAt returns when Corosync got the timers of a cluster, or zero if the judge has not seen them yet.
+func (s *lossAnalyzer) changedAt(c *model.Cluster) time.Time {
+	if change := s.timers.Load(); change != nil && !timersDiffer(change.cluster, c) {
+		return change.at
+	}
+
+	return time.Time{}
 }
 
 // gapLacksMitigation reports whether a gap has cost the token since the last analysis. Its warning needs the mitigation.
@@ -186,7 +209,7 @@ func (s *lossAnalyzer) step(ctx context.Context, liveness *liveness) {
 	agreed := mitigationStep{file: fileOf(p), step: s.agreed.stepFor(fileOf(p))}
 	analysis := s.analyzer.Analyze(lines.Input{
 		Now: began, Record: source.Record, Periods: source.Periods, Running: *cluster, Rest: rest, File: agreed.file, Agreed: agreed.step,
-		Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
+		Changed: s.changedAt(cluster), Down: s.down.paths(), Suspects: suspects(rep), Gap: costlyGap(rep, cluster), Queue: shortestQueue(rep),
 		Jitters: slices.ContainsFunc(rep.Incidents, func(i checker.Incident) bool { return i.Queue.OnlyJitters() }),
 		Written: func() (whatif.Cluster, error) {
 			return whatif.ReadCluster("corosync.conf", p.text, nil, source.Record.Libknet)

@@ -35,6 +35,9 @@ type memory struct {
 	Moves        instants.Moves    `json:"moves,omitempty"`   // of the incidents in State, after the clock was set back
 
 	record *trace.Trace // of the last hour, in a file of its own; nil: not to be written now
+	recent *trace.Trace // the same during a fault, when a checkpoint may be enough; nil: no checkpoint is due
+
+	onlyCheckpoint bool // The file of the memory is not due.
 }
 
 // The file of the memory in state_dir, and how often it is written if no incident changes.
@@ -48,16 +51,17 @@ const (
 	memoryEveryForced = 3 * time.Second
 
 	recordFile      = "record.trace"
-	recordFileEvery = 30 * time.Minute // Package record decides how often it is written in trouble.
+	recordFileEvery = 30 * time.Minute
 )
 
 // persistence is what the judge knows about the stored memory.
 type persistence struct {
-	at        time.Time     // The memory was last saved then.
-	silence   uint32        // It is the stamp of the silence at that time.
-	faults    mesh.Acks     // These were acknowledged then.
-	recalling <-chan stored // It delivers the state of an earlier run, and is nil unless that is being read.
-	rivalAt   time.Time     // Another agent last had the control socket then.
+	at         time.Time     // The memory was last saved then.
+	checkpoint time.Time     // The last checkpoint was due then.
+	silence    uint32        // It is the stamp of the silence at that time.
+	faults     mesh.Acks     // These were acknowledged then.
+	recalling  <-chan stored // It delivers the state of an earlier run, and is nil unless that is being read.
+	rivalAt    time.Time     // Another agent last had the control socket then.
 }
 
 // remember passes a changed memory to the task that writes it. It never waits for a disk.
@@ -73,19 +77,30 @@ func (j *judgeTask) remember(now time.Time, old, rep *checker.Report) {
 	stamp := j.silences.Latest().Stamp
 	faults := j.silences.faults.Latest()
 	newSilence := old != nil && (stamp != j.persistence.silence || !faults.Same(j.persistence.faults))
-	changed := incidentsChanged(old, rep) || newSilence || j.recording.urgent
-	if now.Sub(j.persistence.at) < every && !changed {
-		return
-	}
-	j.persistence.at = now
-	j.persistence.silence, j.persistence.faults = stamp, faults
 
-	j.queueMemory(j.recording.urgent || now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != "")
-	j.recording.urgent = false
+	var due dueFiles
+	if due.memory = now.Sub(j.persistence.at) >= every || incidentsChanged(old, rep) || newSilence; due.memory {
+		j.persistence.at = now
+		j.persistence.silence, j.persistence.faults = stamp, faults
+		due.record = now.Sub(j.recording.saved) >= recordFileEvery || j.recording.config.File != ""
+	}
+
+	watch := &j.memoryStore.faults
+	watch.follow(rep)
+	if due.checkpoint = watch.active(now) && now.Sub(j.persistence.checkpoint) >= checkpointEvery; due.checkpoint {
+		j.persistence.checkpoint = now
+	}
+
+	if due.memory || due.checkpoint {
+		j.queueMemory(due)
+	}
 }
 
-// queueMemory passes the memory to the task that writes it, optionally with the record of the last hour.
-func (j *judgeTask) queueMemory(withRecord bool) {
+// dueFiles says which files have to be written.
+type dueFiles struct{ memory, record, checkpoint bool }
+
+// queueMemory passes the memory to the task that writes it, with the record of the last hour if a file needs that.
+func (j *judgeTask) queueMemory(due dueFiles) {
 	// Without corosync.conf, or before the stored state has been read, nothing is known that should replace it.
 	p := j.merged.plan
 	if j.role.standby.Load() || p == nil || j.persistence.recalling != nil {
@@ -103,10 +118,15 @@ func (j *judgeTask) queueMemory(withRecord bool) {
 		Acknowledged: j.silences.faults.Latest(),
 		Located:      j.sites.located,
 		Moves:        j.memoryStore.latestMoves(),
+
+		onlyCheckpoint: !due.memory,
 	}
-	if r := j.recording.recorder; withRecord && r != nil {
+	if r := j.recording.recorder; due.record && r != nil {
 		j.recording.saved = time.Now()
 		m.record = r.Snapshot()
+	}
+	if r := j.recording.recorder; due.checkpoint && r != nil {
+		m.recent = r.Snapshot()
 	}
 
 	j.memoryStore.replace(m)
@@ -135,6 +155,12 @@ type memoryStore struct {
 
 	// moves lets that record recognize the incidents of earlier runs after the clock was set back.
 	moves atomic.Pointer[instants.Moves]
+
+	// earlierRecord holds the record of the earlier run until the record of the past takes it.
+	earlierRecord atomic.Pointer[trace.Trace]
+
+	faults faultWatch
+	base   checkpointBase // Only the task that writes uses it.
 }
 
 func (ms *memoryStore) latestMoves() instants.Moves {
@@ -156,11 +182,22 @@ func newMemoryStore(state *statedir.Dir, c record.Config, log zerolog.Logger) *m
 func (ms *memoryStore) replace(m *memory) {
 	select {
 	case old := <-ms.queue:
-		m.record = cmp.Or(m.record, old.record)
+		m.include(old)
 	default:
 	}
 
 	ms.queue <- m
+}
+
+// include makes a memory write all that an older one was meant to write.
+func (m *memory) include(older *memory) {
+	if m.record == nil && older.record != nil {
+		m.record = cmp.Or(m.recent, older.record)
+	}
+	if m.record == nil {
+		m.recent = cmp.Or(m.recent, older.recent)
+	}
+	m.onlyCheckpoint = m.onlyCheckpoint && older.onlyCheckpoint
 }
 
 // run writes the memory until the judge has ended. It repeats a write that has failed.
@@ -183,8 +220,8 @@ func (ms *memoryStore) run(_ context.Context, liveness *liveness) error {
 		}
 		liveness.busy()
 
-		if m.record == nil && unsaved != nil {
-			m.record = unsaved.record
+		if unsaved != nil {
+			m.include(unsaved)
 		}
 		err := ms.write(m)
 		if err != nil && unsaved == nil {
@@ -198,15 +235,41 @@ func (ms *memoryStore) run(_ context.Context, liveness *liveness) error {
 	}
 }
 
-// write writes the memory, and its record if it has one.
+// write writes the files that are due. If the stored record cannot be continued by a checkpoint, it writes both in full.
 func (ms *memoryStore) write(m *memory) error {
-	err := ms.state.Save(memoryFile, memoryFormat, m)
+	whole := m.record
+	wantsCheckpoint := m.recent != nil && ms.state.File(checkpointFile) != ""
+	if wantsCheckpoint && !ms.base.continues(m.recent) {
+		whole = m.recent
+	}
 
-	if m.record != nil && ms.recordPath != "" {
-		err = errors.Join(err, ms.state.WriteFile(ms.recordPath, func(w io.Writer) error {
-			first, next := m.record.Span()
-			return trace.Encode(w, m.record.Cut(first, next)) // so that its slots begin at zero
-		}))
+	var err error
+	if !m.onlyCheckpoint || whole != nil {
+		if err = ms.state.Save(memoryFile, memoryFormat, m); err == nil {
+			ms.base.memoryAt = m.State.Incidents.At
+		}
+	}
+
+	switch {
+	case whole != nil:
+		return errors.Join(err, ms.writeRecord(whole))
+	case wantsCheckpoint:
+		return errors.Join(err, ms.writeCheckpoint(m))
+	}
+	return err
+}
+
+func (ms *memoryStore) writeRecord(t *trace.Trace) error {
+	if ms.recordPath == "" {
+		return nil
+	}
+
+	first, next := t.Span()
+	err := ms.state.WriteFile(ms.recordPath, func(w io.Writer) error {
+		return trace.Encode(w, t.Cut(first, next)) // so that its slots begin at zero
+	})
+	if err == nil {
+		ms.base.recordStart, ms.base.recordNext = t.Start, next
 	}
 	return err
 }

@@ -30,6 +30,7 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 		Tasks:    func() []proxmox.Task { return s.pve().Tasks },
 		Standby:  s.role.standby.Load,
 		Recalled: out.memoryStore.recalled,
+		Earlier:  func() *trace.Trace { return out.memoryStore.earlierRecord.Swap(nil) },
 		Moves:    out.memoryStore.latestMoves,
 		Settings: func(r *checker.Report) feedback.Settings { return s.planner.Settings().public(r) },
 		Stored:   func(at time.Time) *trace.Trace { return record.Around(c.Trace.Dir, at) },

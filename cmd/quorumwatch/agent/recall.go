@@ -33,7 +33,8 @@ func (j *judgeTask) readStored() <-chan stored {
 
 	go func() {
 		defer j.livenessChecker.add("recall", stuckAfter).idle()
-		done <- stored{memory: j.memoryStore.readMemory(j.planner.Latest), record: j.memoryStore.readRecord()}
+		ms := j.memoryStore
+		done <- ms.withCheckpoint(stored{memory: ms.readMemory(j.planner.Latest), record: ms.readRecord()})
 	}()
 	return done
 }
@@ -187,6 +188,9 @@ func (j *judgeTask) setStandby(now time.Time, standby bool) {
 func (j *judgeTask) recall(now time.Time, s stored) {
 	j.persistence.recalling = nil
 	j.recording.recalled = s.record
+	if s.record != nil {
+		j.memoryStore.earlierRecord.Store(s.record.Snapshot())
+	}
 	j.persistence.at = now.Add(10*time.Second - memoryEvery) // The results of the first seconds are worth keeping.
 
 	m := s.memory

@@ -110,7 +110,6 @@ type recording struct {
 	periods  *period.Account // It is that of the record.
 	recalled *trace.Trace    // It is the record of an earlier run, until that is continued.
 	saved    time.Time       // The record was begun or last written then.
-	urgent   bool            // There is trouble, and the record has to be written now.
 }
 
 // step updates the record, passes the traces of incidents to the writer, and answers a request for a snapshot.
@@ -154,7 +153,6 @@ func (r *recording) flush(now time.Time, end bool) {
 		return
 	}
 
-	r.urgent = r.urgent || job.Open
 	if r.config.Dir == "" || job.Open && len(r.traces.jobs) > 0 { // The queue is for whole traces.
 		return
 	}

@@ -170,11 +170,14 @@ func (e *entry) vanish(reported []checker.Incident) {
 	e.absorbed = !e.recalled && i.Warned.Sub(i.Opened) < young
 }
 
+// setPairs replaces the pairs, which are in memory from then on.
+func (e *entry) setPairs(pairs []evidence.Pair) {
+	e.Pairs, e.onDisk, e.shift, e.unsaved = pairs, false, 0, true
+}
+
 // update counts the newest packets, given the pairs so far.
 func (e *entry) update(source evidence.Source, pairs []evidence.Pair) {
-	e.Pairs = source.Follow(&e.Incident, pairs)
-	e.onDisk, e.shift = false, 0
-	e.unsaved = true
+	e.setPairs(source.Follow(&e.Incident, pairs))
 
 	ended := e.Incident.Ended
 	e.Final = !ended.IsZero() && source.Report.At.Sub(ended).Abs() >= evidence.Settled

@@ -20,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/feedback"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/internal/statedir"
@@ -38,6 +39,9 @@ type Config struct {
 
 	// Recalled delivers the incidents that an earlier run has stored as open, before the first Report that continues them.
 	Recalled <-chan []checker.Incident
+
+	// Earlier returns the record that an earlier run has stored, or nil. It returns it only once.
+	Earlier func() *trace.Trace
 
 	// Moves returns when the incidents of earlier runs opened according to the Reports, if the clock was set back since.
 	Moves func() instants.Moves
@@ -131,6 +135,7 @@ func (r *run) step(ctx context.Context, report *checker.Report) {
 	r.followed = report.At
 
 	r.merge(report)
+	r.catchUp(report)
 	r.follow(ctx, report)
 	r.noteSetup(report.At)
 	r.write(report, false)
@@ -145,6 +150,42 @@ func (r *run) merge(report *checker.Report) {
 	}
 
 	r.entries = merge(r.entries, report, r.Moves())
+}
+
+// catchUp adds the last packets before a hard reset to the incidents of that time. Their files are up to five minutes older
+// than the stored record, and the present record lacks that time if the node was off for long.
+func (r *run) catchUp(report *checker.Report) {
+	if r.Earlier == nil {
+		return
+	}
+	earlier := r.Earlier()
+	if earlier == nil {
+		return
+	}
+
+	_, next := earlier.Span()
+	end := earlier.Start.Add(earlier.At(next))
+	if end.After(report.At) { // The clock was set back, so the record does not fit the times of the incidents.
+		return
+	}
+
+	then := *report
+	then.At, then.Periods = end.Add(evidence.Settled), nil
+	for n := range r.entries {
+		e := &r.entries[n]
+		if e.Final || e.absorbed || e.Incident.Opened.After(then.At) {
+			continue
+		}
+		pairs, err := r.pairsOf(e)
+		if err != nil {
+			continue // The next step reports that.
+		}
+
+		if then.Periods == nil {
+			then.Periods = period.Of(earlier)
+		}
+		e.setPairs(evidence.Source{Report: &then, Record: earlier}.Follow(&e.Incident, pairs))
+	}
 }
 
 // follow adds the newest packets to the incidents that are not final.

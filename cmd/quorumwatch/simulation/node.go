@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -129,17 +128,16 @@ func (n *Node) PowerOff() {
 
 // killAgent stops the agent, which then writes its state. So it puts the files back as they were before.
 func (n *Node) killAgent() {
-	dir, kept := n.Config.StateDir, n.Config.StateDir+".kept"
-	if _, err := os.Stat(dir); err != nil || n.Agent() == nil {
-		n.StopAgent()
+	if n.Agent() == nil {
 		return
 	}
 
-	ended, err := n.ended, os.CopyFS(kept, os.DirFS(dir))
+	ended := n.ended
+	files, err := readDisk(n.Config.StateDir, n.Config.Trace.Dir)
 	n.StopAgent()
 	n.running.Go(func() {
 		<-ended
-		n.keepError(errors.Join(err, os.RemoveAll(dir), os.Rename(kept, dir)))
+		n.keepError(errors.Join(err, files.restore()))
 	})
 }
 

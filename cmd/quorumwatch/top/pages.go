@@ -57,7 +57,10 @@ func (x *screen) matrix(r *checker.Report) {
 				case short:
 					text = p.Mark().Sign()
 				case p.Mark() == view.Warning && width(text) >= cell:
-					text = "!" + format.Loss(p.Loss)
+					text = "!"
+					if p.Loss > 0 {
+						text += format.Loss(p.Loss)
+					}
 				}
 				row += pad(format.Clip(text, cell-1), -cell)
 			}
@@ -127,7 +130,11 @@ func (x *screen) history(r *checker.Report) {
 		for _, w := range p.Windows[max(len(p.Windows)-room, min(1, len(p.Windows))):] {
 			periods += pad("last "+format.Round(w.Length.Duration()), -lossWidth-gapWidth)
 			head += pad("lost", -lossWidth) + pad("gap", -gapWidth)
-			text += " " + pad(format.Loss(w.PacketLoss()), 1-lossWidth) + pad(format.Round(w.WorstGap.Duration()), -gapWidth)
+			loss := "-"
+			if w.Received+w.Lost > 0 {
+				loss = format.Loss(w.PacketLoss())
+			}
+			text += " " + pad(loss, 1-lossWidth) + pad(format.Round(w.WorstGap.Duration()), -gapWidth)
 		}
 
 		if i == 0 {

@@ -1,6 +1,7 @@
 package top
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -59,7 +60,7 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 			middle = pad(own.Remote.String(), addressWidth)
 		}
 		state := map[view.Mark]string{view.Fine: "fine", view.Unknown: "? unknown", view.Warning: "! lossy", view.Critical: "✕ silent"}[p.Mark()]
-		silent, loss, trip, jitter := "-", "-", "-", "-"
+		silent, loss, trip, jitter := "-", cmp.Or(p.LossText(), "-"), "-", "-"
 		if p.Silent > 0 {
 			silent = format.Round(p.Silent)
 		} else if p.Mark() == view.Critical { // knet does not use the path
@@ -68,9 +69,6 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 			state = "! slow"
 		} else if p.Mark() == view.Fine && p.Share >= longGap { // The figures beside it are those of that gap.
 			state = "is back"
-		}
-		if p.State != checker.PathUnknown {
-			loss = format.Loss(p.Loss)
 		}
 		if p.RTT > 0 {
 			trip = format.Time(p.RTT)
@@ -99,7 +97,13 @@ func (x *screen) details(p *checker.Path) {
 		if n == 0 {
 			continue
 		}
-		share := func(lost uint64) string { return format.Loss(float64(lost) / float64(n)) }
+		share := func(lost uint64) string {
+			// While a path is down, nobody can tell in which direction its probes are lost.
+			if undirected := w.Lost - min(w.Lost, w.LostForward+w.LostBackward); undirected > lost {
+				return "?"
+			}
+			return format.Loss(float64(lost) / float64(n))
+		}
 		x.add("", "      %s %s %s %s %s %s %s", pad(format.Round(w.Length.Duration()), 7), pad(share(w.LostForward), -10), pad(share(w.LostBackward), -7),
 			pad(format.Time(w.WorstGap.Duration()), -12), pad(format.Time(w.RTT.P50.Duration()), -8), pad(format.Time(w.RTT.P99.Duration()), -8),
 			pad(format.Time(w.Jitter.Duration()), -8))
