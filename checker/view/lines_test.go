@@ -149,7 +149,10 @@ func TestChartHasTheFault(t *testing.T) {
 
 		changed := r.At.Add(-40 * time.Second)
 		i := checker.Incident{Key: "@0", Cause: incident.Loss, Timeline: []incident.Event{{At: changed, Kind: incident.EventTimers}}}
-		i.Verdict.Tuned = r.At
+		i.Verdict.Tuned, i.Place.Side = r.At, []uint32{2}
+		if lossy.From == 1 {
+			i.Place.Side = []uint32{2, 3}
+		}
 		r.Noted = []checker.Incident{i}
 
 		line, got := view.WorstLine(r), ""

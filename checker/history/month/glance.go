@@ -47,7 +47,7 @@ func MakeGlance(in Input) (*Glance, error) {
 	}
 	incidents := entries(in.Incidents, begin)
 
-	g := &Glance{Incidents: len(incidents), Missing: gaps.missingSinceFirst(now)}
+	g := &Glance{Incidents: len(incidents), Missing: in.missingSinceFirst(gaps)}
 	for n := range g.Days {
 		from, to := midnight(begin, n), midnight(begin, n+1)
 		g.Days[n] = DayInBrief{from, gaps.overlapping(from, to).sum().worst}

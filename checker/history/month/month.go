@@ -102,7 +102,7 @@ func Make(in Input) (*Month, error) {
 	m.Incidents = entries(in.Incidents, begin)
 	m.Jobs = jobs(in.Journal.Tasks, begin, gaps)
 	m.Changes = comparer{month: m, gaps: gaps, paths: paths}.compareAll(in.Journal.Changes, begin)
-	m.Missing = gaps.missingSinceFirst(r.At)
+	m.Missing = in.missingSinceFirst(gaps)
 	m.fillDays(begin, gaps)
 	return m, nil
 }

@@ -143,7 +143,7 @@ func TestPeriodsEndAtChanges(t *testing.T) {
 		{At: at.Add(day)},
 		{At: at.Add(2*day + time.Hour), Config: true},
 	}}
-	m := mustMake(t, at.Add(10*day), Input{Points: ringOf(at.Add(-10*day), func(time.Time) time.Duration { return 0 }), Journal: journal})
+	m := mustMake(t, at.Add(10*day), Input{Points: ringOf(at.Add(-10*day), func(time.Time) time.Duration { return time.Millisecond }), Journal: journal})
 
 	if x := m.Changes[0]; len(m.Changes) != 3 || len(x.Changes) != 2 || x.Length.Duration() != 2*day || x.Others != 1 {
 		t.Errorf("%+v", m.Changes)
@@ -179,7 +179,9 @@ func TestJobs(t *testing.T) {
 		t.Error("the same tasks are added again")
 	}
 
-	gap := func(t time.Time) time.Duration { return map[time.Time]time.Duration{at.Add(fine): token / 2}[t.UTC()] }
+	gap := func(t time.Time) time.Duration {
+		return max(map[time.Time]time.Duration{at.Add(fine): token / 2}[t.UTC()], time.Millisecond)
+	}
 	jobs := mustMake(t, at.Add(day), Input{Points: ringOf(at, gap), Journal: journal}).Jobs
 	if len(jobs) != 2 || jobs[0].Tasks != 2 || jobs[0].Share != 0.5 || !jobs[1].Measured || jobs[1].Share != 0 {
 		t.Errorf("%+v", jobs)

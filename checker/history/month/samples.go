@@ -75,12 +75,18 @@ func (all samples) missing(from, to time.Time) checker.Seconds {
 	return 0
 }
 
-// missingSinceFirst is missing from the first measurement on. It is unknown when that began within its sample.
-func (all samples) missingSinceFirst(now time.Time) checker.Seconds {
+// missingSinceFirst returns how much of the time since the first sample has no data.
+func (in Input) missingSinceFirst(all samples) checker.Seconds {
 	if len(all) == 0 {
 		return 0
 	}
-	return all.missing(all[0].to, now)
+
+	// The agent may have first started at any time within that sample.
+	begin := all[0].from
+	if points, err := in.Points(history.Series{}, begin, all[0].to, history.Step); err == nil && len(points) > 0 {
+		begin = points[0].At
+	}
+	return all.missing(begin, in.Report.At)
 }
 
 // sum combines samples.

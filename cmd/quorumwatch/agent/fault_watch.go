@@ -36,12 +36,14 @@ func (w *faultWatch) active(now time.Time) bool {
 	return last != nil && now.Sub(*last) < faultLingers
 }
 
-// hasFault reports whether a fault has an incident, or is tolerated. Lasting conditions such as maintenance mode or a
-// missing agent do not count, unless they are critical or a watchdog counts down.
+// hasFault reports whether a present fault has an incident, or is tolerated. An incident in its recovery period does not count,
+// nor does a lasting condition such as maintenance mode, unless it is critical or a watchdog counts down.
 func hasFault(rep *checker.Report) bool {
 	counts := func(i checker.Incident) bool {
 		countdown := slices.ContainsFunc(i.Resets, func(r outage.Reset) bool { return r.Running() })
-		return !i.Traits().Condition || i.Severity == checker.Critical || countdown
+		present := !i.Traits().Condition && rep.At.Sub(i.Warned) < checkpointEvery
+
+		return present || i.Severity == checker.Critical || countdown
 	}
 	tolerated := func(i checker.Incident) bool { return i.Tolerated }
 

@@ -40,17 +40,17 @@ var twoSites = scenario.Cluster{Sites: []int{2, 1}, Links: 1}
 func TestResetKeepsFault(t *testing.T) {
 	for name, test := range map[string]struct {
 		hardReset
-		nightly bool
+		tier func(testing.TB) // nil: a quick test
 	}{
-		"partition":         {hardReset{loss: 1, lasts: 25 * time.Second, off: 45 * time.Second, all: true}, false},
-		"packet loss":       {hardReset{loss: 0.12, lasts: 58 * time.Second, off: 45 * time.Second, all: true}, false},
-		"off for two hours": {hardReset{loss: 1, lasts: 28 * time.Second, off: 2 * time.Hour, all: true}, true},
-		"long partition":    {hardReset{loss: 1, lasts: 14 * time.Minute, off: time.Minute}, true},
-		"long packet loss":  {hardReset{loss: 0.05, lasts: 14 * time.Minute, off: time.Minute}, true},
+		"partition":         {hardReset{loss: 1, lasts: 25 * time.Second, off: 5 * time.Second, all: true}, nil},
+		"packet loss":       {hardReset{loss: 0.12, lasts: 58 * time.Second, off: 45 * time.Second, all: true}, tier.Long},
+		"off for two hours": {hardReset{loss: 1, lasts: 28 * time.Second, off: 2 * time.Hour, all: true}, tier.Nightly},
+		"long partition":    {hardReset{loss: 1, lasts: 14 * time.Minute, off: time.Minute}, tier.Nightly},
+		"long packet loss":  {hardReset{loss: 0.05, lasts: 14 * time.Minute, off: time.Minute}, tier.Nightly},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if test.nightly {
-				tier.Nightly(t)
+			if test.tier != nil {
+				test.tier(t)
 			}
 			inWorld(t, twoSites, nil, test.play)
 		})
@@ -150,7 +150,7 @@ func (r hardReset) checkPages(w *world, known *checker.Report) {
 		}
 	}
 
-	if r.off >= 45*time.Second && r.after+r.lasts >= 5*time.Minute && !strings.Contains(pageOf(w, "/month"), "The history has no data for") {
+	if r.off >= 45*time.Second && !strings.Contains(pageOf(w, "/month"), "The history has no data for") {
 		w.t.Error("the 30-day report does not mention the time in which the node was off")
 	}
 }
@@ -209,7 +209,7 @@ func (r hardReset) checkIncident(w *world, known *checker.Report) {
 func TestHealthyClusterWritesLittle(t *testing.T) {
 	tier.Long(t)
 
-	inWorld(t, twoSites, nil, func(w *world) {
+	inWorld(t, scenario.Cluster{Sites: twoSites.Sites, Links: 2}, nil, func(w *world) {
 		writes := func(length time.Duration) (changes int) {
 			before := storedFiles(w.Node(3).Config.StateDir)
 			for range length / (5 * time.Second) {
@@ -221,20 +221,21 @@ func TestHealthyClusterWritesLittle(t *testing.T) {
 			return changes
 		}
 
-		if n := writes(time.Minute); n > 2 {
-			w.t.Errorf("a healthy cluster has written %d times in a minute", n)
+		w.setWeather(func(direction) simnet.Link { return simnet.Link{Delay: oneWay, Loss: 0.0003} })
+		if n := writes(2 * time.Minute); n > 2 {
+			w.t.Errorf("a healthy cluster with stray lost packets has written %d times in two minutes", n)
 		}
 
-		w.setWeather(func(d direction) simnet.Link { return simnet.Link{Delay: oneWay, Down: d.from == 3} })
-		w.Sleep(time.Second)
+		w.setWeather(func(d direction) simnet.Link { return simnet.Link{Delay: oneWay, Down: d.from == 3 && d.link == 1} })
+		w.Sleep(100 * time.Second)
+		if n := writes(30 * time.Second); n < 6 {
+			w.t.Errorf("the agent writes %d times in 30 s while the backup link is down", n)
+		}
+
 		w.Repair()
-		if n := writes(30 * time.Second); n < 3 {
-			w.t.Errorf("a gap of a second has caused %d writes", n)
-		}
-
-		w.Sleep(time.Minute)
-		if n := writes(time.Minute); n > 2 {
-			w.t.Errorf("the agent still writes %d times in a minute after the gap", n)
+		w.Sleep(45 * time.Second)
+		if n := writes(time.Minute); n > 4 {
+			w.t.Errorf("the agent still writes %d times in a minute after the repair:%s", n, describe(w.Report(3)))
 		}
 	})
 }
