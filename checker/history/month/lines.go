@@ -1,6 +1,7 @@
 package month
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/view/chart"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -155,12 +157,7 @@ func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 		}
 		l.harm += time.Duration(loss * float64(x.Length))
 
-		// The times of an incident can be a little outside of the columns that have its outage.
-		const margin = time.Minute
-		listed := func(o chart.Downtime) bool {
-			return o.At.Before(x.At.Add(c.Step+margin)) && o.At.Add(o.Length+margin).After(x.At)
-		}
-		if down := x.Down.Duration(); down > 0 && !slices.ContainsFunc(l.Chart.Downtimes, listed) {
+		if down := x.Down.Duration(); down > 0 && !in.explainsOutage(&l, x.At) {
 			l.harm += down
 			if down > l.down.down {
 				l.down = peak{begin: x.At.In(r.At.Location()), length: c.Step, down: down}
@@ -173,6 +170,23 @@ func (in Input) lineAs(p *checker.Path, c chart.Smoke) Line {
 	}
 	l.cost = costOf(in.Incidents, incident.PathOf(r.Node.ID, p.Peer.ID, p.Link), c.From)
 	return l
+}
+
+// explainsOutage reports whether an incident accounts for the outage in a column of a line: one of the line itself, or one in
+// which the peer went down.
+func (in Input) explainsOutage(l *Line, column time.Time) bool {
+	const margin = time.Minute // The times of an incident can be a little outside of the columns that have its outage.
+
+	overlaps := func(from, to time.Time) bool {
+		return from.Before(column.Add(l.Chart.Step+margin)) && to.Add(margin).After(column)
+	}
+	listed := func(o chart.Downtime) bool { return overlaps(o.At, o.At.Add(o.Length)) }
+	peerWentDown := func(i checker.Incident) bool {
+		ofPeer := func(r outage.Reset) bool { return r.Node == l.series.Peer && r.WentDown() }
+		return slices.ContainsFunc(i.Resets, ofPeer) && overlaps(i.Since, cmp.Or(i.Ended, in.Report.At))
+	}
+
+	return slices.ContainsFunc(l.Chart.Downtimes, listed) || slices.ContainsFunc(in.Incidents, peerWentDown)
 }
 
 // isLate reports whether at least a hundredth of the packets of a point were late.

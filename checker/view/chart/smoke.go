@@ -208,6 +208,9 @@ func (c Smoke) SVG() template.HTML {
 		trips = "Round trip, up to " + format.Time(slowest.Duration())
 	}
 	missing := c.shade(c.Missing(c.Points))
+	if len(c.Points) > 0 && c.Points[0].At.After(c.From) {
+		missing += c.shade([]Span{{c.From, c.Points[0].At}})
+	}
 
 	f := newFrame(c.Axis, bottom, c.Title+". "+trips+". "+loss)
 	f.label(0, 14, trips)

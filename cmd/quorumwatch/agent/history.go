@@ -1,8 +1,10 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -39,6 +41,8 @@ type historian struct {
 	failed   bool      // the last write failed
 	written  time.Time // when it was tried
 
+	firstHeard map[uint32]time.Time // by peer
+
 	// The history uses the wall clock, which can be set at any time; measurements use the monotonic one. These are readings
 	// of both at the same instant.
 	wall, now time.Time
@@ -53,6 +57,7 @@ const historyEvery = 5 * time.Minute
 // run records the paths and the ring.
 func (h *historian) run(ctx context.Context, liveness *liveness) error {
 	h.readClocks()
+	h.firstHeard = map[uint32]time.Time{}
 	h.next = h.wall.Truncate(history.Step)
 	h.write()
 	h.recallRing()
@@ -191,22 +196,22 @@ func (h *historian) eachPath(at time.Time, take func(history.Series, history.Poi
 			if rep != nil {
 				periods := rep.Periods.Course(period.PathOf(rep.Node.ID, peer.node, peer.link)).Between(from, to)
 				point.SetPeriods(periods)
-				point.SetDown(append(periods, presentDowntime(rep, peer.node, peer.link, h.now)), from, to)
+				point.SetDown(periods, instants.Later(from, h.heardSince(rep, peer.node)), to)
 			}
 			take(history.Series{Peer: peer.node, Link: peer.link}, point)
 		}
 	}
 }
 
-// presentDowntime returns the time for which a path has been down, or zero. Its periods have that only some seconds later.
-func presentDowntime(rep *checker.Report, node uint32, link int, now time.Time) period.Period {
-	for k := range rep.Paths {
-		p := &rep.Paths[k]
-		if down := p.State == checker.PathDown && !p.Downtime.IsZero(); down && p.Peer.ID == node && p.Link == link {
-			return period.Period{Condition: period.Down, From: p.Downtime, To: instants.Earlier(rep.At.Add(time.Second), now)}
-		}
+// heardSince returns when this run first saw an answer from a peer, or now if it has seen none. After several nodes were
+// fenced, a peer may simply boot later than this node, which is no outage of its links.
+func (h *historian) heardSince(rep *checker.Report, node uint32) time.Time {
+	heard := func(p checker.Path) bool { return p.Peer.ID == node && !p.LastHeard.IsZero() }
+	if h.firstHeard[node].IsZero() && slices.ContainsFunc(rep.Paths, heard) {
+		h.firstHeard[node] = rep.At
 	}
-	return period.Period{}
+
+	return cmp.Or(h.firstHeard[node], h.now)
 }
 
 // recall fills the windows of a new prober with the last hour, so that they continue after a restart.

@@ -205,6 +205,32 @@ func (r hardReset) checkIncident(w *world, known *checker.Report) {
 	}
 }
 
+// TestAbsentPeerIsNoOutage: a peer that boots later than this node, or whose agent is stopped, gives no answers. The history
+// must neither blame the link for that, nor call that time healthy.
+func TestAbsentPeerIsNoOutage(t *testing.T) {
+	tier.Long(t)
+
+	inWorld(t, twoSites, nil, func(w *world) {
+		for _, n := range w.Nodes {
+			n.PowerOff()
+		}
+		w.Sleep(5 * time.Second)
+		for _, n := range slices.Backward(w.Nodes) {
+			n.Boot()
+			w.Sleep(15 * time.Second)
+		}
+
+		w.Node(1).StopAgent()
+		w.Sleep(20 * time.Second)
+		w.Node(1).StartAgent()
+		w.Sleep(30 * time.Second)
+
+		if page := pageOf(w, "/path?from=b1&to=a1"); strings.Contains(page, "100 % for") || !strings.Contains(page, `y="14">no answer for`) {
+			w.t.Errorf("want no answer, and no outage:\n%s", page)
+		}
+	})
+}
+
 // TestHealthyClusterWritesLittle checks that the frequent writes end with the fault.
 func TestHealthyClusterWritesLittle(t *testing.T) {
 	tier.Long(t)
