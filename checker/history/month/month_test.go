@@ -183,7 +183,7 @@ func TestJobs(t *testing.T) {
 		return max(map[time.Time]time.Duration{at.Add(fine): token / 2}[t.UTC()], time.Millisecond)
 	}
 	jobs := mustMake(t, at.Add(day), Input{Points: ringOf(at, gap), Journal: journal}).Jobs
-	if len(jobs) != 2 || jobs[0].Tasks != 2 || jobs[0].Share != 0.5 || !jobs[1].Measured || jobs[1].Share != 0 {
+	if len(jobs) != 2 || jobs[0].Tasks != 2 || jobs[0].Share != 0.5 || !jobs[1].Measured || jobs[1].Gap.Duration() != time.Millisecond {
 		t.Errorf("%+v", jobs)
 	}
 }
