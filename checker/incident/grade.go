@@ -55,7 +55,7 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.consequences(e, s.overtaken(i) || s.besideSplit(e, i))
 	i.noteRemoval(e)
 	i.judgeSilence(e.Now, s.silence(i))
-	i.Unmeasured = i.recalled.Equal(e.Now) && e.Now.Sub(i.caused) >= breakFor
+	i.Outdated = i.recalled.Equal(e.Now) && e.Now.Sub(i.caused) >= breakFor
 
 	s.judge(e, i)
 	i.judgeCause(e.Now)

@@ -96,8 +96,8 @@ type Incident struct {
 	// Tolerated says that its Line lasts, and that Corosync tolerates it.
 	Tolerated bool `json:"tolerated,omitempty"`
 
-	// Unmeasured says that no probes show the fault now, so that the incident rests on its last measurement.
-	Unmeasured bool `json:"unmeasured,omitempty"`
+	// Outdated says that no probes show the fault now, so that the incident rests on its last measurement.
+	Outdated bool `json:"outdated,omitempty"`
 
 	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
 	Helped time.Time `json:"helped,omitzero"`

@@ -51,7 +51,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	if LossOutlastsCut(tell.Facts, i) {
 		a.Fault.Text = LossAfterCut(tell.Facts, i)
 	}
-	if l := tell.LastSeenAt(i); i.Unmeasured && l != nil && !over {
+	if l := tell.LastSeenAt(i); i.Outdated && l != nil && !over {
 		a.Fault.Text = unmeasuredText(tell.Facts, l, paths)
 	}
 	addRise(&a, i)

@@ -113,7 +113,7 @@ func (l *LastSeen) HadPartition(open incident.Open) bool {
 // isNetworkFault reports whether an incident is a present fault that only probes can follow. A network partition is not:
 // the membership shows when it has ended.
 func isNetworkFault(f *Facts, i *checker.Incident) bool {
-	if i.Unmeasured || i.Severity < checker.Warning || i.Verdict.ActiveLevel < policy.NoSpare {
+	if i.Outdated || i.Severity < checker.Warning || i.Verdict.ActiveLevel < policy.NoSpare {
 		return false
 	}
 

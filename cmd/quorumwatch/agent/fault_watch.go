@@ -37,11 +37,11 @@ func (w *faultWatch) active(now time.Time) bool {
 }
 
 // hasFault reports whether a present fault has an incident, or is tolerated. An incident in its recovery period does not count,
-// nor does a lasting condition such as maintenance mode, unless it is critical or a watchdog counts down.
+// nor does one that is not measured, or a lasting condition such as maintenance mode, unless it is critical or a watchdog counts down.
 func hasFault(rep *checker.Report) bool {
 	counts := func(i checker.Incident) bool {
 		countdown := slices.ContainsFunc(i.Resets, func(r outage.Reset) bool { return r.Running() })
-		present := !i.Traits().Condition && rep.At.Sub(i.Warned) < checkpointEvery
+		present := !i.Traits().Condition && !i.Outdated && rep.At.Sub(i.Warned) < checkpointEvery
 
 		return present || i.Severity == checker.Critical || countdown
 	}
