@@ -130,8 +130,10 @@ func (d *draft) lasted() {
 	i := &d.Incident
 
 	began, end := d.Since, cmp.Or(i.Ended, d.At)
+	length := format.Time(end.Sub(began))
 	if i.Warned.After(d.Since) {
 		began, end = incident.Span(i)
+		length = incident.LastedText(i, format.Time)
 	}
 
 	if !i.Returned.IsZero() {
@@ -140,7 +142,7 @@ func (d *draft) lasted() {
 	if i.Period.Lasts {
 		d.sign("Since " + d.clock(began) + ", and it has not ended.")
 	} else {
-		d.sign("It lasted " + format.Time(end.Sub(began)) + ", from " + d.clock(began) + " to " + d.clock(end) + ".")
+		d.sign("It lasted " + length + ", from " + d.clock(began) + " to " + d.clock(end) + ".")
 	}
 }
 

@@ -37,6 +37,9 @@ func (s *State) agree(e *Evidence) {
 			continue
 		}
 		if i := s.Open.find(key); i != nil {
+			if i.onlySharesKey(t) {
+				continue
+			}
 			i.wakeWith(e, t)
 			i.learn(e, t)
 			if t.Named.Inside && !i.Named.Inside {
@@ -75,6 +78,14 @@ func (t PeerIncident) own() bool {
 	return t.Cause.IsLocal() && slices.Equal(t.Named.Side, []uint32{t.By})
 }
 
+// onlySharesKey reports whether a peer's incident is about stalls that did not begin with this fault of the network. The stalls of a
+// host have the key of the paths to it.
+func (i *Incident) onlySharesKey(t PeerIncident) bool {
+	from, _ := Span(i)
+
+	return t.Cause == Stall && i.outweighsStalls() && t.Since.Sub(instants.Later(from, i.Returned)).Abs() > 2*timeError
+}
+
 // learn adds what a peer knows about the same incident.
 func (i *Incident) learn(e *Evidence, t PeerIncident) {
 	if t.own() && t.Warned.After(i.Returned.Add(-timeError)) { // Until it sees the return, the node tells of the last fault.
@@ -93,7 +104,10 @@ func (i *Incident) learn(e *Evidence, t PeerIncident) {
 		i.Paged = t.Paged
 		i.see(policy.At(t.Paged, policy.Cut, policy.Paged))
 	}
-	if ofLine := !i.yielded.IsZero() && e.after(i.yielded, t.Since); e.after(i.Since, t.Since) && !ofLine {
+
+	ofLine := !i.yielded.IsZero() && e.after(i.yielded, t.Since)
+	ofStalls := t.Cause == Stall && i.Cause != Stall // The first stall of a busy host may be hours old.
+	if e.after(i.Since, t.Since) && !ofLine && !ofStalls {
 		i.renewed = instants.Later(i.renewed, i.Since)
 		i.Since = t.Since
 	}

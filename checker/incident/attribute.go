@@ -31,6 +31,9 @@ func (s *State) attribute(e *Evidence) {
 			i = s.ofLine()
 		}
 		if i == nil {
+			i = s.outageBeforeBoot(e)
+		}
+		if i == nil {
 			place := Place{Link: AllLinks}
 			if c.Node != 0 {
 				place.Side = []uint32{c.Node}
@@ -58,6 +61,20 @@ func (s *State) attributeNewRing(e *Evidence) {
 	if i := s.worst(e, lost); i != nil && !s.longUnused(i) {
 		s.record(e, i, lost)
 	}
+}
+
+// outageBeforeBoot returns the entry of an outage that has had no all-clear, if this agent has just started. It may be nil.
+// Fenced nodes boot one after the other, and the first ones have no quorum until enough others are back. That is no new fault.
+func (s *State) outageBeforeBoot(e *Evidence) *Incident {
+	const bootsWithin = time.Minute
+
+	entry := s.Open.find(e.Entry)
+	justStarted := e.Now.Sub(s.began) <= bootsWithin
+	if entry == nil || !justStarted || !entry.Alarm.Lasts() {
+		return nil
+	}
+
+	return entry
 }
 
 // ofLine returns the incident that has a judged line, or nil. It takes the lost tokens that nothing else explains.

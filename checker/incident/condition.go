@@ -29,6 +29,8 @@ type Conditions struct {
 	Open []Incident
 	Past []Incident // ended, newest first
 	At   time.Time  // of the last Step
+
+	unmeasured policy.Span // the newest time in which the agent did not run
 }
 
 // Find returns the open incident with a key, or nil.
@@ -45,20 +47,22 @@ func (s Conditions) Sanitize() Conditions {
 // when its condition has stayed away for the calm period (policy.CalmAfter). During that wait it keeps its last title, and
 // has no advice. When it ends, it takes the cause and the nodes of its Peak.
 func (s Conditions) Step(now time.Time, present []Condition) Conditions {
-	next := Conditions{Past: s.Past, At: now}
+	next := Conditions{Past: s.Past, At: now, unmeasured: lastUnmeasured(s.unmeasured, s.At, now)}
 	passed := max(now.Sub(s.At), 0)
 
 	open := slices.Clone(s.Open)
 	for _, c := range present {
 		if s.Find(c.Key) == nil {
-			open = append(open, c.open(now))
+			i := c.open(now)
+			i.beginAfter(next.unmeasured)
+			open = append(open, i)
 		}
 	}
 	Open(open).sort()
 
 	for _, i := range open {
 		if passed > stalled && i.Opened.Before(now) {
-			i.skip(passed)
+			i.miss(next.unmeasured)
 		}
 
 		i.Advice = format.Text{}
@@ -86,7 +90,7 @@ func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 func (c Condition) open(now time.Time) Incident {
 	place := Place{Side: c.Nodes, Link: AllLinks}
 
-	i := Incident{
+	return Incident{
 		Key:      c.Key,
 		Place:    place,
 		Named:    place,
@@ -96,10 +100,8 @@ func (c Condition) open(now time.Time) Incident {
 		Warned:   now,
 		Calm:     format.Seconds(policy.Calm),
 		Evidence: map[Cause]format.Seconds{},
+		Timeline: []Event{firstSign(c.Since)},
 	}
-	i.Timeline = []Event{{At: c.Since, Kind: EventFirstSign, What: "first sign: " + string(i.Traits().Kind)}}
-
-	return i
 }
 
 // renew updates an incident from its condition, which still holds. passed is the time since the last Step.
@@ -118,6 +120,7 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 	i.Evidence[c.Cause] += format.Seconds(min(passed, time.Second))
 
 	i.evident(now)
+	i.seenAt(now)
 	if c.Severity == Critical {
 		i.Paged = now
 	}

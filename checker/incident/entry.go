@@ -44,6 +44,33 @@ func (i *Incident) StoreReset(now time.Time, r outage.Reset) {
 	}
 }
 
+// CorrectEntry returns the entry of an outage, which may be nil. On paths that busy hosts already hold up, a cut gets its incident
+// only after its alarm, and the older incident of those delays has become the entry. The cut then takes the outage over.
+func (o Open) CorrectEntry(now time.Time, entry *Incident) *Incident {
+	if entry == nil || !entry.Alarm.Lasts() || !entry.onlyHoldsUp() || entry.hasFenced(now) {
+		return entry
+	}
+
+	cut := o.first(func(i *Incident) bool {
+		raisedAlarm := entry.Alarm.Starts[0].After(i.Since) && entry.Since.Before(i.Since.Add(-ownWithin))
+
+		return i.PartOf == entry.Key && i.Cause == Cut && len(i.Lost) > 0 && raisedAlarm
+	})
+	if cut == nil {
+		return entry
+	}
+
+	for k := range o {
+		if o[k].PartOf == entry.Key {
+			o[k].PartOf = cut.Key
+		}
+	}
+	cut.Toll, cut.PartOf = entry.Toll, ""
+	entry.Toll, entry.FenceCause, entry.Split, entry.PartOf = outage.Toll{}, nil, time.Time{}, cut.Key
+
+	return cut
+}
+
 // Holder returns the entry that stores a countdown, or nil.
 func (o Open) Holder(r *outage.Reset) *Incident {
 	return o.first(func(i *Incident) bool { return i.Has(r) })

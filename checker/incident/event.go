@@ -54,6 +54,12 @@ const (
 	EventGuestsStarted EventKind = "guests-started" // HA has started guests on other nodes
 )
 
+// firstSign returns the line with which a timeline begins.
+func firstSign(at time.Time) Event { return Event{At: at, Kind: EventFirstSign, What: "first sign"} }
+
+// isFirstSign also recognizes that line in a stored event without a Kind.
+func (e Event) isFirstSign() bool { return e.Kind == EventFirstSign || e.What == firstSign(e.At).What }
+
 // WithoutGuests returns a timeline without the names of guests.
 func WithoutGuests(timeline []Event) []Event {
 	out := slices.Clone(timeline)

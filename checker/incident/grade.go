@@ -21,6 +21,7 @@ func (s *State) grade(e *Evidence) {
 			open = append(open, i)
 		case i.shown():
 			i.restorePreviousWords()
+			i.restoreFenceCause()
 			if s.goesOn(e, &i, false) {
 				i.outlast(e)
 			}
@@ -62,6 +63,7 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.followLevel(e.Now, i.HasKey(e.Entry))
 	s.resume(e.Now, i)
 	s.followPeriod(e, i)
+	s.holdPeriod(e, i)
 	i.classify()
 }
 

@@ -27,8 +27,8 @@ func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 			continue
 		}
 		if i.resting && i.Cause != x.Cause {
-			// A stall, which any busy host has, does not take over the alert of another fault.
-			place.Host = place.Host || x.Cause == Stall && i.Worst == Critical
+			// A stall, which any busy host has, does not take over the alert or the record of another fault.
+			place.Host = place.Host || x.Cause == Stall && (i.Worst == Critical || i.outweighsStalls())
 			continue
 		}
 		if i.resting && x.Severity >= Warning {
@@ -55,6 +55,11 @@ func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 
 // dueTo reports whether a problem of a node itself explains the bad paths of an incident at that node.
 func (i *Incident) dueTo(now time.Time, x Symptom) bool {
+	// A stall holds up all links of a host. Loss or a cut that has stayed on one link lies in the network.
+	if x.Cause == Stall && i.Place.Link != AllLinks && now.Sub(i.Began()) > x.Gap+timeError {
+		return false
+	}
+
 	silence := i.Cause <= Cut || i.beganWith(now.Add(-x.Gap), false)
 	longEnough := 2*x.Gap >= i.gap
 	return silence && longEnough && now.Sub(i.Began()) < ownWithin+x.Gap

@@ -21,7 +21,7 @@ func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *I
 		return i
 	}
 
-	s.Open = append(s.Open, Incident{
+	i := Incident{
 		Key:      key,
 		Named:    place,
 		Place:    place,
@@ -31,8 +31,11 @@ func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *I
 		Warned:   e.Now,
 		Calm:     format.Seconds(policy.Calm),
 		Evidence: map[Cause]format.Seconds{},
-		Timeline: []Event{{At: since, Kind: EventFirstSign, What: "first sign"}},
-	})
+		Timeline: []Event{firstSign(since)},
+	}
+	i.beginAfter(s.unmeasured)
+
+	s.Open = append(s.Open, i)
 	s.Open.sort()
 	return s.Open.find(key)
 }
@@ -120,7 +123,7 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 		case o.Key == i.Key && o.resting && o.shown():
 			i.Returned, i.renewed = i.Began(), i.Began()
 			i.absorb(o)
-		case o.Key == i.Key, o.partOf(place) && o.beganWith(i.Began(), i.Cause != Cut):
+		case o.Key == i.Key, o.partOf(place) && o.beganWith(i.Began(), i.Cause != Cut) && i.mayAbsorb(e.Now, &o):
 			paths = append(paths, o.seenPaths()...)
 			i.absorb(o)
 		default:
@@ -131,6 +134,12 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 
 	s.Open = append(others, i)
 	s.Open.sort()
+}
+
+// mayAbsorb reports whether another incident that began with this one, and lies in its place, can be the same fault. Stalls and the
+// short delays that they cause show on all paths of their hosts, but explain neither packet loss nor a dead link there.
+func (i *Incident) mayAbsorb(now time.Time, other *Incident) bool {
+	return !other.hasFenced(now) && !(i.onlyHoldsUp() && other.outweighsStalls())
 }
 
 // partOf reports whether a place explains all that is known of the incident.

@@ -35,6 +35,9 @@ type Incident struct {
 	// Period is the time of the fault itself.
 	Period Period `json:"period,omitzero"`
 
+	// Unmeasured are the times in which this node's agent did not run, just before the incident or while it was open.
+	Unmeasured []policy.Span `json:"unmeasured,omitempty"`
+
 	TokenLosses int            `json:"token_losses,omitempty"`
 	Lost        []uint32       `json:"lost,omitempty"`       // members that the ring has lost because of it, and that are still missing
 	NoQuorum    bool           `json:"no_quorum,omitempty"`  // here, at present
@@ -59,6 +62,9 @@ type Incident struct {
 
 	// Toll is zero unless the incident is the entry of an outage in the record: see entry.go.
 	outage.Toll
+
+	// FenceCause is nil unless a fault of the network lets a watchdog count down or has fenced nodes: see fence_cause.go.
+	FenceCause *FenceCause `json:"fence_cause,omitempty"`
 
 	// PartOf is the key of such an entry, if this incident explains a part of its outage.
 	PartOf string `json:"part_of,omitempty"`
@@ -145,9 +151,12 @@ type Incident struct {
 	unusualAt   time.Time    // when it was last given Unusual
 	pastUnusual *policy.Rise // the last one, once its paths are as usual again
 
+	losing      policy.Span   // of its newest symptoms of loss without a break
 	ofPeriods   policy.Span   // the time that its periods last gave, which they may correct
 	stallLength time.Duration // of its newest stall
 	flowsTimed  bool          // this node knows when its faulty flows last lost a packet; a peer does not tell that
+
+	bootingAt time.Time // when nodes that it has fenced were last booting
 
 	lastCounts counts // from before its level fell, or from a file
 

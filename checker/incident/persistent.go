@@ -92,6 +92,9 @@ func (s *State) earlyIncidentOf(line *PersistentFault, except *Incident) (found 
 
 // fits reports whether a persistent fault can explain all that an incident has seen.
 func (i *Incident) fits(line *PersistentFault) bool {
+	if i.differsFrom(line) {
+		return false
+	}
 	if i.lossOutlastsJitter(line) {
 		return true
 	}
@@ -109,6 +112,15 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	}
 
 	return false
+}
+
+// differsFrom reports whether a persistent fault reaches beyond the place of an incident, and is another fault: it lacks the
+// incident's loss, or the incident has fenced nodes without it. The stalls of busy hosts look like delays on all paths, and would
+// otherwise rename the incident of a lossy link as soon as that is repaired.
+func (i *Incident) differsFrom(line *PersistentFault) bool {
+	lacksLoss := line.Loss.Lost == 0 && i.hasLostMany()
+
+	return (lacksLoss || i.hasFenced(time.Time{})) && !i.Place.crossesAll(line.Paths)
 }
 
 // leavesOut reports whether the analysis has seen a second fault at a place, for which it has no forecast. owner is the

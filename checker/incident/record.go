@@ -19,8 +19,10 @@ func Record(incidents, ended []Incident) (open, past []Incident) {
 	return open, past
 }
 
-// Recorded returns an incident with the times of its fault, and with a timeline that agrees with them.
+// Recorded returns an incident with the times of its fault, and with a timeline that agrees with them. If it has fenced nodes,
+// it has the cause and the place of the fault that did so.
 func Recorded(i Incident) Incident {
+	i.restoreFenceCause()
 	from, to := Span(&i)
 
 	i.Since, i.Opened = from, i.firstOpened()

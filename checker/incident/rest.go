@@ -42,6 +42,7 @@ type judgement struct {
 	returned time.Time
 	queue    Queue
 	period   Period
+	gap      time.Duration
 
 	title   format.Text
 	fault   Fault
@@ -58,7 +59,7 @@ func (i *Incident) restorePreviousCause() {
 
 	i.setPlace(was.place, was.paths)
 	i.Cause, i.Evidence, i.Reason, i.Returned = was.cause, maps.Clone(was.evidence), was.reason, was.returned
-	i.Queue, i.Period, i.before = was.queue, was.period, nil
+	i.Queue, i.Period, i.gap, i.before = was.queue, was.period, was.gap, nil
 }
 
 // restorePreviousWords is restorePreviousCause for an incident that ends, and so is not described again.
@@ -94,7 +95,7 @@ func (i *Incident) ignores(f fault) bool {
 
 // wake reactivates an incident for a new fault. It keeps the costs so far, saves the diagnosis, and clears the evidence.
 func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time) {
-	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue, i.Period, i.Title, i.Fault, i.Effects}
+	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue, i.Period, i.gap, i.Title, i.Fault, i.Effects}
 	i.Returned = instants.Later(since, i.Warned)
 	i.renewed = i.Returned
 	i.evident(now)

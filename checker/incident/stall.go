@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -20,6 +21,10 @@ func (x Symptom) harmlessStall() bool {
 
 // weighStall records a symptom of a stall. Loss or delay long after the last stall has another cause.
 func (i *Incident) weighStall(now time.Time, x Symptom) {
+	if x.Cause == Loss && x.Severity >= Warning {
+		i.noteLoss(now)
+	}
+
 	switch {
 	case x.Cause == Stall:
 		i.stalled = now
@@ -30,7 +35,18 @@ func (i *Incident) weighStall(now time.Time, x Symptom) {
 		i.LongestStall = max(i.LongestStall, format.Seconds(x.Gap))
 	case x.Cause.IsStatistical() && !i.stalled.IsZero() && now.Sub(i.stalled) > ownWithin:
 		delete(i.Evidence, Stall)
+	case x.Cause == Loss && !i.Place.Host && i.losing.To.Sub(i.losing.From) > ownWithin+i.LongestStall.Duration():
+		// A host that keeps stalling never has a pause of that length, and would be blamed for its lossy link for ever.
+		delete(i.Evidence, Stall)
 	}
+}
+
+// noteLoss prolongs the time in which the paths have lost packets without a break.
+func (i *Incident) noteLoss(now time.Time) {
+	if now.Sub(i.losing.To) > badFor {
+		i.losing.From = now
+	}
+	i.losing.To = now
 }
 
 // exceedsStall reports whether the incident has done more than its stalls can explain. silence is the time for which
@@ -42,6 +58,34 @@ func (i *Incident) exceedsStall(now time.Time, silence time.Duration) bool {
 	split := len(i.Lost) > 0 || i.NoQuorum
 
 	return i.Silent && (endedBefore || tooShort) || split && i.brief
+}
+
+// outweighsStalls reports whether the incident is a fault of the network that has done more than the stalls of its hosts could:
+// it has lost many packets, or carried nothing for much longer than any of them.
+func (i *Incident) outweighsStalls() bool {
+	gap := i.WorstGap.Duration()
+	cut := i.Cause == Cut && gap >= badFor && gap > stallFactor*i.LongestStall.Duration()
+
+	return cut || i.Cause.IsLossOrDelay() && i.hasLostMany()
+}
+
+// onlyHoldsUp reports whether the incident is stalls, or the short delays that stalls also cause.
+func (i *Incident) onlyHoldsUp() bool {
+	return i.Cause == Stall || i.Cause == Delay && i.Queue.Longest == 0 && !i.hasLostMany()
+}
+
+func (i *Incident) hasLostMany() bool { return i.Period.Loss.Lost >= period.EnoughLost }
+
+// dateCutAfterStalls lets the fault of an incident begin with a cut, if the incident has only been about stalls and their short
+// gaps until then. The stalls of a host have the key of the paths to it, so the cut would otherwise be dated at the first stall.
+func (i *Incident) dateCutAfterStalls(cut fault) {
+	longest := max(stallFactor*i.LongestStall.Duration(), activeFor)
+
+	// The gaps of this Step are not counted yet, so this holds only when the first cut grows too long for a stall.
+	firstCut := cut.outlasts(longest) && i.WorstGap.Duration() <= longest
+	if firstCut && i.LongestStall > 0 && !i.hasLostMany() {
+		i.Period.From = cut.since
+	}
 }
 
 // stalls returns the oldest incident of stalls, or nil.

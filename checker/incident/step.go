@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
@@ -23,6 +24,8 @@ type State struct {
 	began time.Time // first Step since the agent started
 	bad   badPaths  // by path and kind
 	costs []Cost    // waiting for an incident
+
+	unmeasured policy.Span // the newest time in which the agent did not run
 
 	periods *period.Account // of the last Step
 
@@ -137,6 +140,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 		began: cmp.Or(s.began, e.Now),
 		costs: slices.Concat(s.costs, e.Costs),
 
+		unmeasured:  lastUnmeasured(s.unmeasured, s.At, e.Now),
 		periods:     s.periods,
 		tokenLostAt: s.tokenLostAt,
 		tuned:       s.tuned,
@@ -148,8 +152,9 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 	for _, i := range s.Open {
 		i.Timeline = slices.Clip(i.Timeline)
 		i.Evidence = maps.Clone(i.Evidence)
+		i.noteFenceCause(s.At)
 		if passed > stalled {
-			i.skip(passed)
+			i.miss(next.unmeasured)
 			i.note(e.Now, EventUnmeasured, "this agent did not run for "+format.Rough(passed)+", as when its node reboots, and measured nothing")
 		}
 		next.rest(e.Now, &i)

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -127,14 +128,6 @@ func (i *Incident) evident(now time.Time) {
 	}
 }
 
-// skip accounts for a time without measurements, which does not count as calm.
-func (i *Incident) skip(d time.Duration) {
-	i.Warned = i.Warned.Add(d)
-	if !i.Paged.IsZero() {
-		i.Paged = i.Paged.Add(d)
-	}
-}
-
 // shorten removes lines from the middle of a timeline that is too long.
 func shorten(timeline []Event) []Event {
 	excess := max(len(timeline)-maxEvents, 0)
@@ -167,6 +160,7 @@ func (i *Incident) inherit(part Incident) {
 		i.counted = with(i.counted, node)
 	}
 	i.Join(part.Toll)
+	i.FenceCause = cmp.Or(i.FenceCause, part.FenceCause)
 	if !i.shown() && part.shown() {
 		i.Opened = part.Opened
 	}
@@ -187,8 +181,10 @@ func (i *Incident) inherit(part Incident) {
 
 // absorb merges another incident about the same fault into this one, with its figures and its timeline.
 func (i *Incident) absorb(part Incident) {
-	repeated := func(x Event) bool { return x.What == Warning.String() || x.What == i.Severity.String() }
-	more := slices.DeleteFunc(slices.Clone(part.Timeline[1:]), repeated)
+	repeated := func(x Event) bool {
+		return x.isFirstSign() || x.What == Warning.String() || x.What == i.Severity.String()
+	}
+	more := slices.DeleteFunc(slices.Clone(part.Timeline), repeated)
 
 	i.inherit(part)
 	i.TokenLosses += part.TokenLosses
@@ -201,10 +197,15 @@ func (i *Incident) absorb(part Incident) {
 	i.Bad = max(i.Bad, part.Bad)
 	i.Warned = instants.Later(i.Warned, part.Warned)
 	i.absorbPeriod(&part)
+	for _, span := range part.Unmeasured {
+		i.addUnmeasured(span)
+	}
 	i.Since = instants.Earlier(i.Since, part.Since)
 
 	i.Timeline = slices.Concat(i.Timeline, more)
-	i.Timeline[0].At = i.Since // the first symptom
+	if k := slices.IndexFunc(i.Timeline, Event.isFirstSign); k >= 0 { // A change of the route may stand before it.
+		i.Timeline[k].At = i.Since
+	}
 	slices.SortStableFunc(i.Timeline, func(a, b Event) int { return a.At.Compare(b.At) })
 	i.Timeline = shorten(i.Timeline)
 }

@@ -122,6 +122,7 @@ func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fa
 				i = s.beginCut(e, *i, f.since)
 			}
 			i.renewed = instants.Later(i.renewed, f.since)
+			i.dateCutAfterStalls(f)
 		}
 
 		switch piece := s.forerunner(e, f, all); {

@@ -26,6 +26,9 @@ type Result struct {
 	Stopped    []model.NodeRef `json:"stopped,omitempty"`
 	StoppedFor format.Seconds  `json:"stopped_for,omitempty"`
 
+	// Unobserved is for how long the running agent could not tell who had quorum. StoppedFor and ForcedFor lack that time.
+	Unobserved format.Seconds `json:"unobserved,omitempty"`
+
 	// Presumed says that nobody has observed this of some of them.
 	Presumed bool `json:"presumed,omitempty"`
 

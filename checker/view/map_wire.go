@@ -284,6 +284,6 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 		w.State = lineState(worst.Line, worst.Loss)
 	}
 	if w.State == "" {
-		w.is(w.Mark, "has gaps")
+		w.State, w.bare = "has gaps", ""
 	}
 }

@@ -145,7 +145,9 @@ func (c *Timeline) addResets(r *checker.Report, o *presentCut) {
 		c.LastReset = c.Now + cost.In.Latest.Duration()
 	}
 
-	if reset.Text = fence.String(); cost.Complete {
+	// The cost counts the guests that are on those nodes now. After the fence, HA has moved some of them away.
+	overdue := cost.In != nil && cost.In.Latest <= 0
+	if reset.Text = fence.String(); cost.Complete && cost.Guests > 0 && !overdue {
 		reset.Text += fmt.Sprintf(": %d %s down", cost.Guests, format.Plural(cost.Guests, "guest goes", "guests go"))
 	}
 	reset.Text += "."

@@ -184,7 +184,7 @@ func (out incidentWriter) list(list archive.Incidents, now time.Time) {
 		case i.Ended.IsZero():
 			out.incident(i, fmt.Sprintf("%s for %s", i.Severity, format.Time(now.Sub(i.Since))))
 		default:
-			out.incident(i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, format.Time(incident.Lasted(&i))))
+			out.incident(i, fmt.Sprintf("over, was %s, lasted %s", i.Worst, incident.LastedText(&i, format.Time)))
 		}
 
 		for _, part := range all {
@@ -251,6 +251,8 @@ func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent,
 		length := evidence.Length(stop.Length())
 		if stop.Continues {
 			length += " so far"
+		} else if stop.AtLeast {
+			length = "at least " + length
 		}
 		stops = append(stops, []string{stop.From.UTC().Format(time.DateTime + ".00"), length, stop.Words(pair.From.Address, pair.To.Address)})
 	}

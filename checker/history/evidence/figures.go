@@ -28,6 +28,7 @@ type Stop struct {
 	Direction checker.Direction `json:"direction"`           // Forward is the direction of Pair.Out.
 	Presumed  bool              `json:"presumed,omitempty"`  // The other direction may have stopped as well.
 	Continues bool              `json:"continues,omitempty"` // It had not ended at To.
+	AtLeast   bool              `json:"at_least,omitempty"`  // Its beginning or its end was not measured.
 }
 
 // Length returns how long the downtime lasted.
@@ -59,6 +60,11 @@ func (f Figures) Stopped() (sum time.Duration) {
 		}
 	}
 	return sum
+}
+
+// AtLeast reports whether Stopped is only a lower bound.
+func (f Figures) AtLeast() bool {
+	return slices.ContainsFunc(f.Stops, func(s Stop) bool { return s.Continues || s.AtLeast })
 }
 
 // downtimes returns the downtimes of a way, including one that continues.
@@ -185,6 +191,7 @@ func (p *Pair) stop(o Downtime, direction checker.Direction) Stop {
 		From: o.From, To: o.To, Direction: direction,
 		Presumed:  p.Reflector && direction == checker.DirectionForward,
 		Continues: p.Until.Sub(o.To) < p.Slot.Duration(),
+		AtLeast:   o.StartUnseen || o.EndUnseen,
 	}
 }
 
@@ -193,6 +200,7 @@ func (p *Pair) stopOfBoth(out, back Downtime) Stop {
 	tolerance := max(sameEdge, 2*p.Slot.Duration())
 
 	both := Downtime{From: instants.Later(out.From, back.From), To: instants.Earlier(out.To, back.To), Presumed: out.Presumed && back.Presumed}
+	both.StartUnseen, both.EndUnseen = out.StartUnseen && back.StartUnseen, out.EndUnseen && back.EndUnseen
 	if out.From.Sub(back.From).Abs() > tolerance {
 		both.From = instants.Earlier(out.From, back.From)
 	}

@@ -130,7 +130,7 @@ func (s Source) extend(p *Pair, until time.Time) {
 			if v.State == trace.Unknown && s.withheld(series, path.To, v.From) {
 				v.State = trace.Lost
 			}
-			s.take(p, w, path.To, v)
+			s.take(p, w, path.To, series, v)
 		}
 	}
 
@@ -163,9 +163,19 @@ func (s Source) withheld(series *trace.Series, receiver uint32, slot int) bool {
 	return arrivedBefore && downtimeAfter && s.heard(receiver, s.timeOf(end+1).Add(sameEdge))
 }
 
-// take adds a stretch of equal samples to the way that leads to receiver.
-func (s Source) take(p *Pair, w *Way, receiver uint32, v trace.Stretch) {
+// take adds a stretch of equal samples from a series to the way that leads to receiver.
+func (s Source) take(p *Pair, w *Way, receiver uint32, series *trace.Series, v trace.Stretch) {
 	from, to := p.own(s.timeOf(v.From)), p.own(s.timeOf(v.Until))
+
+	// A long time without data ends a run, although the path may have stayed down.
+	resumed := from
+	if v.State == trace.Unknown {
+		resumed = to
+	}
+	if resumed.Sub(w.Run.To) > longestHole {
+		w.Run.EndUnseen = true
+		p.endRun(w)
+	}
 
 	switch v.State {
 	case trace.Arrived:
@@ -174,20 +184,17 @@ func (s Source) take(p *Pair, w *Way, receiver uint32, v trace.Stretch) {
 		p.count(w, from, to, Bin{Sent: v.Len(), Timed: v.Len(), Micros: micros})
 
 	case trace.Lost:
-		if hole := from.Sub(w.Run.To); hole > longestHole || hole > s.Record.Slot && !w.Run.long() {
+		if hole := from.Sub(w.Run.To); hole > s.Record.Slot && !w.Run.long() {
+			known, _ := series.Count(max(v.From-int(longestHole/s.Record.Slot), 0), v.From)
+
 			p.endRun(w)
-			w.Run.From = from
+			w.Run.From, w.Run.StartUnseen = from, known == 0
 		}
 		w.Run.To = to
 		w.Run.Lost += v.Len()
 		w.Run.Presumed = w.Run.length() > unheardFor && !s.heard(receiver, to)
 		if p.Reflector && w == &p.Back {
 			w.Run.Presumed = w.Run.length() > earlierFinal
-		}
-
-	case trace.Unknown:
-		if to.Sub(w.Run.To) > longestHole {
-			p.endRun(w)
 		}
 	}
 }

@@ -81,6 +81,10 @@ type Downtime struct {
 
 	// Presumed means that nothing was heard from the receiver, so that the packets may have reached it.
 	Presumed bool `json:"presumed,omitempty"`
+
+	// The link was not measured just before the downtime, or just after it. It may have been down for longer.
+	StartUnseen bool `json:"start_unseen,omitempty"`
+	EndUnseen   bool `json:"end_unseen,omitempty"`
 }
 
 func (o Downtime) length() time.Duration { return o.To.Sub(o.From) }

@@ -27,8 +27,10 @@ type Report struct {
 }
 
 // LimitToFault makes the figures of the pairs cover the time of the incident's fault, as the list and the messages have it.
-// The pairs reach further, and may have stray losses and the downtimes of other incidents there.
-func (s *Report) LimitToFault() {
+// The pairs reach further, and may have stray losses and the downtimes of other incidents there. all has the incidents that the
+// node knows, including that of the report.
+func (s *Report) LimitToFault(all []checker.Incident) {
+
 	if i := s.Incident; i.Period.To.IsZero() && !i.Ended.IsZero() { // Release 0.6 has stored only the times of the alert.
 		return
 	}
@@ -47,7 +49,16 @@ func (s *Report) LimitToFault() {
 				w.Run = Downtime{}
 			}
 		}
+		for n := range all {
+			p.dropOtherFault(s.Incident, &all[n])
+		}
+		for _, host := range hostsDown(all) {
+			p.dropHostDown(host)
+		}
 	}
+
+	// A pair that was chosen for the downtime of another fault may now show nothing.
+	s.Pairs = best(s.Pairs, s.Node.ID, s.Incident.Cause.IsLossOrDelay())
 }
 
 // Choice selects pairs by the names, ids or addresses of their ends, and by link. An empty field selects all.

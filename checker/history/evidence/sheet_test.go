@@ -241,3 +241,30 @@ func TestLossAfterJitter(t *testing.T) {
 		t.Errorf("packets were lost from %v to %v", from, to)
 	}
 }
+
+// TestUnmeasuredEdge checks that a downtime next to a time without measurements is only a lower bound.
+func TestUnmeasuredEdge(t *testing.T) {
+	const arrived, lost, unknown = trace.Arrived, trace.Lost, trace.Unknown
+
+	for _, test := range []struct {
+		states []trace.State // Each lasts 10 s.
+		want   string
+	}{
+		{[]trace.State{arrived, lost, arrived}, "stopped for 10 s."},
+		{[]trace.State{arrived, lost, unknown, arrived}, "stopped for at least 10 s."},
+		{[]trace.State{arrived, unknown, lost, arrived}, "stopped for at least 10 s."},
+		{[]trace.State{unknown, arrived, lost, arrived, unknown}, "stopped for 10 s."},
+	} {
+		c := newScene()
+		for _, state := range test.states {
+			c.add(200, state, state)
+		}
+
+		for _, piece := range []time.Duration{3 * time.Second, time.Hour} {
+			s := Report{Incident: &c.incident, Pairs: c.follow(t, piece)}
+			if got := s.Headline(); !strings.HasSuffix(got, test.want) {
+				t.Errorf("%v in pieces of %v: %q, want %q", test.states, piece, got, test.want)
+			}
+		}
+	}
+}

@@ -93,13 +93,18 @@ func (p *Pair) lossClause(f *Figures) string {
 
 // downtimes counts the downtimes, and gives their length.
 func downtimes(f *Figures) string {
-	switch {
-	case len(f.Stops) > 1:
-		return fmt.Sprintf("%d outages, %s in all", len(f.Stops), Length(f.Stopped()))
-	case f.Stops[0].Continues:
-		return "An outage of at least " + Length(f.Stopped())
+	if len(f.Stops) > 1 {
+		return fmt.Sprintf("%d outages, %s in all", len(f.Stops), f.stoppedText())
 	}
-	return "An outage of " + Length(f.Stopped())
+	return "An outage of " + f.stoppedText()
+}
+
+// stoppedText words Stopped.
+func (f *Figures) stoppedText() string {
+	if f.AtLeast() {
+		return "at least " + Length(f.Stopped())
+	}
+	return Length(f.Stopped())
 }
 
 // stopSentence describes downtimes without other loss.
@@ -117,11 +122,11 @@ func (p *Pair) stopSentence(f *Figures) string {
 
 	switch {
 	case len(f.Stops) > 1:
-		return fmt.Sprintf("The path %s stopped %s, for %s in all.", where, Times(len(f.Stops)), Length(f.Stopped()))
+		return fmt.Sprintf("The path %s stopped %s, for %s in all.", where, Times(len(f.Stops)), f.stoppedText())
 	case first.Continues:
 		return fmt.Sprintf("The path %s stopped, for at least %s.", where, Length(f.Stopped()))
 	}
-	return fmt.Sprintf("The path %s stopped for %s.", where, Length(f.Stopped()))
+	return fmt.Sprintf("The path %s stopped for %s.", where, f.stoppedText())
 }
 
 // Lead adds the period, the direction and the route to the Headline.
@@ -154,11 +159,7 @@ func (s *Report) Lead() string {
 
 	if len(f.Stops) > 0 && p.lossClause(&f) != "" {
 		downtimes := format.Plural(len(f.Stops), "outage", "outages")
-		length := Length(f.Stopped())
-		if slices.ContainsFunc(f.Stops, func(x Stop) bool { return x.Continues }) {
-			length = "at least " + length
-		}
-		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", downtimes, length))
+		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", downtimes, f.stoppedText()))
 	}
 	if s.Incident != nil && s.Incident.Period.Lasts {
 		sentences = append(sentences, "The fault has not ended.")
@@ -207,11 +208,10 @@ func (s *Report) hostSentence(p *Pair) string {
 				continue
 			}
 
-			when := "during the incident"
-			if !r.At.IsZero() {
-				when = "at " + r.At.UTC().Format(time.TimeOnly)
+			if r.At.IsZero() {
+				return fmt.Sprintf("The host %s went down during the incident, so later losses say nothing about the network.", e.Address)
 			}
-			return fmt.Sprintf("The host %s went down %s, so later losses say nothing about the network.", e.Address, when)
+			return fmt.Sprintf("The host %s went down at %s. The time until it was back does not count.", e.Address, r.At.UTC().Format(time.TimeOnly))
 		}
 	}
 
@@ -246,7 +246,7 @@ func (s *Report) Method() string {
 
 	missing := instants.Earlier(f.To, p.Until).Sub(f.From) - time.Duration(min(f.Out.Sent, f.Back.Sent))*p.Slot.Duration()
 	if missing > time.Second && !p.Coarse && !p.Reflector {
-		text += fmt.Sprintf(" %s of the period were not measured, and do not count.", format.Round(missing))
+		text += fmt.Sprintf(" %s of the period were not measured or had another cause, and do not count.", format.Round(missing))
 	}
 	return text
 }
@@ -260,7 +260,7 @@ func (p *Pair) Summary() string {
 		return loss
 	}
 
-	downtimes := fmt.Sprintf("100 %% lost in %s of %s", format.Count(len(f.Stops), "outage"), Length(f.Stopped()))
+	downtimes := fmt.Sprintf("100 %% lost in %s of %s", format.Count(len(f.Stops), "outage"), f.stoppedText())
 	if p.lossClause(&f) == "" {
 		return downtimes
 	}
@@ -301,6 +301,20 @@ func Cost(i *checker.Incident) string {
 		}
 	}
 	return strings.Join(costs, " ")
+}
+
+// CostRemark says what the Cost of the report's incident leaves out, or that there was none. A lost token and a fence count
+// for one incident only, so an empty Cost does not mean that the cluster was unharmed at that time.
+func (s *Report) CostRemark() string {
+	switch i := s.Incident; {
+	case i.PartOf != "":
+		return "This was a part of incident " + i.PartOf + ", which has the cost of the outage."
+	case i.PartlyUnmeasured():
+		return "The agent on " + s.Node.Name + " did not run all the time, and may have missed damage."
+	case Cost(i) != "", i.Traits().Condition, i.Worst == checker.Critical:
+		return ""
+	}
+	return s.Node.Name + " attributes no lost token and no split to this incident."
 }
 
 // Reason returns what counters, tasks and routes said about an incident.

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -61,9 +62,29 @@ type Entry struct {
 	Worst    checker.Severity `json:"worst"`
 	Since    time.Time        `json:"since"`
 	Lasted   checker.Seconds  `json:"lasted"`
+	AtLeast  bool             `json:"at_least,omitempty"` // Lasted is a lower bound.
 	Open     bool             `json:"open,omitempty"`
 	Split    bool             `json:"split,omitempty"`
 	WentDown int              `json:"went_down,omitempty"` // So many nodes went down.
+}
+
+// Duration returns the words that follow the Title, and end its sentence.
+func (e Entry) Duration() string {
+	lasted := format.Round(e.Lasted.Duration())
+	if e.AtLeast {
+		lasted = incident.AtLeast(e.Lasted.Duration())
+	}
+
+	titleHasIt := (&checker.Incident{Key: e.Key, Cause: e.Cause}).Traits().Condition
+	switch {
+	case titleHasIt && e.Open:
+		return "(open)."
+	case titleHasIt:
+		return ""
+	case e.Open:
+		return "for " + lasted + " so far (open)."
+	}
+	return "for " + lasted + "."
 }
 
 // Job is a series of backups or migrations of this node, and the worst that happened meanwhile.
@@ -173,6 +194,7 @@ func entries(incidents []checker.Incident, begin time.Time) []Entry {
 		e := Entry{
 			Key: i.Key, Title: evidence.Title(i), Cost: evidence.Cost(i), Cause: i.Cause, Worst: i.Worst,
 			Since: i.Since, Lasted: checker.Seconds(incident.Lasted(i)), Open: i.Ended.IsZero(), Split: !i.Split.IsZero(),
+			AtLeast: i.MayHaveLastedLonger(),
 		}
 		for n := range i.Resets {
 			if i.Resets[n].WentDown() {

@@ -99,7 +99,7 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 		return i.Fault.Past
 	}
 
-	lasted, nodes := format.Rough(i.Warned.Sub(i.Since)), checker.ListNodes(f.Refs(i.Peak.Nodes))
+	lasted, nodes := incident.LastedText(i, format.Rough), checker.ListNodes(f.Refs(i.Peak.Nodes))
 
 	switch i.Kind {
 	case policy.Unstable:
@@ -111,7 +111,7 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	case incident.KindPort, incident.KindDisk, incident.KindStorage:
 		return hostPastFault(i, nodes, lasted)
 	case incident.KindHALink:
-		return format.Textf("HA depended on a link that was too unreliable for it for %s", lasted)
+		return format.Textf("HA depended on an unreliable link for %s", lasted)
 	case incident.KindHADisarmed:
 		return format.Textf("HA was disarmed for %s", lasted)
 	case incident.KindMaintenance:

@@ -180,11 +180,11 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 			}
 		}
 	}
-	running.add(incident.EffectCountdown, moreNodes(counting, "counting down"))
+	running.add(incident.EffectCountdown, moreNodes(counting, "is counting down", "are counting down"))
 
 	over := len(ended.Effects)
 	ended.Effects = ended.Effects[:min(over, maxResetClauses)]
-	ended.add(incident.EffectReset, moreNodes(over, "down"))
+	ended.add(incident.EffectReset, moreNodes(over, "went down", "went down"))
 	ended.add(incident.EffectGuests, guestsWent(down))
 
 	return append(running.Effects, ended.Effects...)
@@ -196,12 +196,12 @@ func (tell Describer) outcomeAnnounces(i *checker.Incident, n *checker.HANode) b
 }
 
 // moreNodes returns the clause about those of n nodes that a title does not name, if there are any.
-func moreNodes(n int, state string) format.Text {
+func moreNodes(n int, singular, plural string) format.Text {
 	rest := n - maxResetClauses
 	if rest <= 0 {
 		return format.Text{}
 	}
-	return format.Textf("%d more %s %s", rest, format.Plural(rest, "node is", "nodes are"), state)
+	return format.Textf("%d more %s", rest, format.Plural(rest, "node "+singular, "nodes "+plural))
 }
 
 // guestsWent returns the clause about the guests of nodes that went down, if they had any.

@@ -325,5 +325,10 @@ func removedAccount(f *facts.Facts, i *checker.Incident) account {
 		a.add(incident.EffectOther, format.Textf("link %d was removed from the cluster", i.Place.Link))
 	}
 
+	// The incident has opened in the Step of the removal, so its fault has never been put into words.
+	if a.Fault.Past.IsZero() {
+		a.Fault = faultOf(where, "the configuration has changed", "the configuration changed")
+	}
+
 	return a
 }

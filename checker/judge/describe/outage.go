@@ -41,6 +41,8 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 		entry = cause
 	}
 
+	entry = open.CorrectEntry(f.Now, entry)
+
 	storeResets(f, open, entry)
 	if entry == nil || !o.Lasts() && entry.Severity < checker.Critical && cause == nil {
 		if o.Open() {

@@ -21,6 +21,10 @@ const (
 
 	// sameCutWithin is how far apart two agents may date the beginning of one cut.
 	sameCutWithin = 5 * time.Second
+
+	// negligible is the unobserved time up to which the time without quorum still counts as exact. Any new membership
+	// takes a moment to show.
+	negligible = 3 * time.Second
 )
 
 // storeResults adds this Step to the result of the outage that the present cut, or the missing nodes, belong to.
@@ -32,14 +36,40 @@ func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, p
 		return cmp.Or(open.WithKey(i.PartOf), entry)
 	}
 
-	if i := DividingIncident(f, open); i != nil {
-		followResult(f, entryOf(i), open, passed)
+	if passed < 0 || passed > longestStep { // Incident.Unmeasured has such a time.
+		passed = 0
+	}
+
+	counting, dividing := entry, DividingIncident(f, open)
+	if dividing != nil {
+		counting = entryOf(dividing)
+		followResult(f, counting, open, passed)
+	}
+	if counting.Alarm.Lasts() && quorumIsUncounted(f, dividing != nil) {
+		counting.Result.Unobserved += checker.Seconds(passed)
 	}
 
 	// A forced quorum has an incident of its own, and nodes that boot one after the other need no message.
 	if i := DepartureIncident(f, open); i != nil && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, facts.NeverSeen)) == 0 {
 		noteSideResult(f, entryOf(i), open)
 	}
+}
+
+// quorumIsUncounted reports whether nodes may be without quorum in this Step, although followResult does not count that.
+// explained says that an incident divides the cluster.
+func quorumIsUncounted(f *facts.Facts, explained bool) bool {
+	switch {
+	case !f.Daemon.Fresh: // Corosync's tools hang, or Corosync does not run.
+		return true
+	case !explained:
+		return f.Ring.Unsettled || f.Danger.Has(outage.Lost) || f.Danger.Has(outage.NoQuorum)
+	case !f.Split.Happened: // The first cut has not changed the membership yet, or a second one is about to.
+		return f.Ring.Unsettled || len(facts.NonMembers(f)) > 0
+	}
+
+	result := facts.ResultOfCut(f)
+
+	return result == "" || result == outage.ResultUnsettled || len(f.Split.Undecided) > 0
 }
 
 // noteSideResult copies the quorum result of this node's side to an entry, unless an open one has it already.
@@ -61,10 +91,6 @@ func followResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, 
 	}
 	if result == f.OwnSide.Result {
 		noteSideResult(f, i, open)
-	}
-
-	if passed < 0 || passed > longestStep {
-		passed = 0
 	}
 
 	switch result {
@@ -135,8 +161,7 @@ func noteOtherSide(f *facts.Facts, i *checker.Incident, open []checker.Incident)
 // costOf words what an incident has cost. It is empty if the cluster was never divided.
 func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
 	r := &i.Result
-	forced := format.Rough(max(time.Second, r.ForcedFor.Duration()))
-	stopped := format.Rough(max(time.Second, r.StoppedFor.Duration()))
+	forced, stopped := countedTime(i, r.ForcedFor), countedTime(i, r.StoppedFor)
 
 	var first format.Text
 	switch who := facts.GroupOf(f, r.Stopped); {
@@ -159,6 +184,15 @@ func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
 	}
 
 	return []format.Text{first}
+}
+
+// countedTime words a time of an entry's result. It is a lower bound if this node could not see the quorum all the time.
+func countedTime(i *checker.Incident, counted checker.Seconds) string {
+	if i.Result.Unobserved.Duration() > negligible || i.PartlyUnmeasured() {
+		return incident.AtLeast(counted.Duration())
+	}
+
+	return format.Rough(max(time.Second, counted.Duration()))
 }
 
 // wereOff reports whether all nodes that an incident has stopped went down by themselves, before their watchdogs ran out.

@@ -14,9 +14,11 @@ import (
 // byRunning divides nodes into those that are silent and known to run, and the others.
 func byRunning(f *facts.Facts, nodes []checker.NodeRef) (running, others []checker.NodeRef) {
 	for _, n := range nodes {
-		if facts.RunsCutOff(f, n.ID) {
+		switch {
+		case slices.Contains(running, n), slices.Contains(others, n): // Behind a switch, a node is at both ends of the paths.
+		case facts.RunsCutOff(f, n.ID):
 			running = append(running, n)
-		} else {
+		default:
 			others = append(others, n)
 		}
 	}

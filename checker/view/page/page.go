@@ -166,13 +166,13 @@ func (o Overview) Picture(m view.Matrix) template.HTML { return chart.Matrix(&m,
 // endedIncident is an incident that is over. Lasted leaves out its calm period, as all messages and commands do.
 type endedIncident struct {
 	view.Trouble
-	Lasted time.Duration
+	Lasted string
 }
 
 func endedIncidents(r *checker.Report) (all []endedIncident) {
 	_, past := r.Record()
 	for k := range past {
-		all = append(all, endedIncident{view.Incident(&past[k]), incident.Lasted(&past[k])})
+		all = append(all, endedIncident{view.Incident(&past[k]), incident.LastedText(&past[k], format.Time)})
 	}
 
 	return all

@@ -185,10 +185,7 @@ func (v monthView) notes() (notes []note) {
 			n.weight++
 		}
 
-		n.Rest = fmt.Sprintf("for %s. %s", format.Round(e.Lasted.Duration()), e.Cost)
-		if e.Open {
-			n.Rest = fmt.Sprintf("for %s so far (open). %s", format.Round(e.Lasted.Duration()), e.Cost)
-		}
+		n.Rest = e.Duration() + " " + e.Cost
 		if v.Root != "" {
 			n.URL = template.URL(v.Root + view.IncidentLink(e.Key, e.Since))
 		}

@@ -1,7 +1,6 @@
 package page
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"maps"
@@ -203,6 +202,8 @@ func (v sheetView) AllStops() []stopRow {
 		}
 		if s.Continues {
 			row.To = "not ended"
+		}
+		if s.Continues || s.AtLeast {
 			row.Length = "≥ " + row.Length
 		}
 		rows = append(rows, row)
@@ -313,7 +314,7 @@ func (v sheetView) LongRoutes() (lines []string) {
 
 // Costs says what the incident cost the cluster.
 func (v sheetView) Costs() string {
-	return cmp.Or(format.Clip(evidence.Cost(v.Incident), 180), v.Node.Name+" saw no lost token and no split.")
+	return strings.TrimSpace(format.Clip(evidence.Cost(v.Incident), 180) + " " + v.CostRemark())
 }
 
 // Reason returns what the hosts counted meanwhile.

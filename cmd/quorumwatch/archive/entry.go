@@ -125,7 +125,8 @@ func indexOf(entries []entry, i *checker.Incident) int {
 func continuedBy(entries []entry, i *checker.Incident, reported []checker.Incident) int {
 	for n := range entries {
 		old := &entries[n].Incident
-		if old.Key != i.Key || !old.Ended.IsZero() || !tookIn(i, old) {
+		endedBefore := !i.Ended.IsZero() && i.Ended.Before(old.Opened) // It has an entry of its own, and would be listed twice.
+		if old.Key != i.Key || !old.Ended.IsZero() || endedBefore || !tookIn(i, old) {
 			continue
 		}
 		if !slices.ContainsFunc(reported, func(o checker.Incident) bool { return entries[n].is(&o) }) {
@@ -238,6 +239,12 @@ func findKey(entries []entry, key string, at time.Time) *entry {
 		distance := min(from(at), from(at.Add(i.Opened.Sub(e.opened))))
 		// An incident that took another one in has its key and its time, too.
 		secondBest := found != nil && distance == nearest && found.Incident.Key == key && i.Key != key
+
+		// The first second of a stall can look like the fault of a link, and leaves that key behind.
+		leftBehind := key != Newest && i.Key != key && i.Cause.IsLocal()
+		if leftBehind && found != nil && !found.Incident.Cause.IsLocal() {
+			continue
+		}
 		if at.IsZero() || distance <= nearest && !secondBest {
 			found = e
 			nearest = distance

@@ -110,7 +110,9 @@ func TestKeyChanges(t *testing.T) {
 func TestLongIncident(t *testing.T) {
 	dir := t.TempDir()
 	w := newWorld(t, dir, begin)
-	w.lost = func(at time.Time, toB bool) bool { return toB && at.Sub(begin)%(30*time.Second) < time.Second }
+	w.lost = func(at time.Time, toB bool) bool {
+		return toB && !at.Before(begin) && at.Sub(begin)%(30*time.Second) < time.Second
+	}
 	w.begin("3,4")
 	w.pass(70 * time.Minute)
 	w.end()

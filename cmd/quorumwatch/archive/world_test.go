@@ -59,6 +59,7 @@ func newWorld(t *testing.T, dir string, now time.Time) *world {
 	w := &world{t: t, dir: dir, now: now, lost: func(time.Time, bool) bool { return false }, edit: func(*checker.Report) {}}
 	w.points = func(history.Series, time.Time) (history.Point, bool) { return history.Point{}, false }
 	w.start()
+	w.record.Start = now.Add(-time.Second) // The paths are seen to work before a cut that begins now.
 	t.Cleanup(w.stop)
 	return w
 }
