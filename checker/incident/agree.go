@@ -82,8 +82,9 @@ func (t PeerIncident) own() bool {
 // host have the key of the paths to it.
 func (i *Incident) onlySharesKey(t PeerIncident) bool {
 	from, _ := Span(i)
+	together := t.Since.Sub(instants.Later(from, i.Returned)).Abs() <= 2*timeError
 
-	return t.Cause == Stall && i.outweighsStalls() && t.Since.Sub(instants.Later(from, i.Returned)).Abs() > 2*timeError
+	return t.Cause == Stall && (i.fencedByNetwork() || i.outweighsStalls() && !together)
 }
 
 // learn adds what a peer knows about the same incident.

@@ -101,7 +101,10 @@ func (i *Incident) prolongCut(now time.Time, x Symptom, b *badPath) {
 		least = min(least, i.WorstGap.Duration()/2)
 	}
 
-	if x.Cause == Cut && x.Gap >= least {
+	// Long after the repair of a lossy link, a short gap is a busy or a booting host.
+	afterLoss := i.hasLostMany() && x.Gap < badFor && b.onset.Sub(i.Period.To) > badFor
+
+	if x.Cause == Cut && x.Gap >= least && !afterLoss {
 		end := instants.Later(b.onset.Add(x.Gap), now.Add(-timeError))
 		i.seenAt(instants.Earlier(end, now))
 	}

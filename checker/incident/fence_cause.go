@@ -35,12 +35,15 @@ const (
 )
 
 // hasFenced reports whether the incident has a fence. A countdown whose time has passed counts, because a node that boots needs
-// some seconds to learn what became of it.
+// some seconds to learn what became of it. With the zero time, only known fences count.
 func (i *Incident) hasFenced(now time.Time) bool {
 	return slices.ContainsFunc(i.Resets, func(r outage.Reset) bool {
 		return r.Fenced() || r.Running() && !r.At.IsZero() && now.After(r.At)
 	})
 }
+
+// fencedByNetwork reports whether a fault of the network has fenced nodes in this incident.
+func (i *Incident) fencedByNetwork() bool { return i.FenceCause != nil && i.hasFenced(time.Time{}) }
 
 // noteFenceCause updates the FenceCause from the diagnosis and the words of the last Step.
 func (i *Incident) noteFenceCause(now time.Time) {
@@ -85,11 +88,17 @@ func (s *State) holdPeriod(e *Evidence, i *Incident) {
 	}
 
 	// After a pause, a sign belongs to the fault only if that is a danger again, or was still there when the nodes had booted.
-	continuous := kept.continuesIn(i) && i.Period.To.Sub(kept.Period.To) <= faultPause
+	// A cut has a sign in every Step, and any busy host has short gaps.
+	pause, again := faultPause, i.Endangers(e.Now) || i.Silent
+	if kept.Cause == Cut {
+		pause, again = badFor, i.Silent
+	}
+
+	continuous := kept.continuesIn(i) && i.Period.To.Sub(kept.Period.To) <= pause
 	stillThere := kept.continuesIn(i) && e.Now.Sub(i.bootingAt) <= faultPause
 	present := !booting && e.Now.Sub(i.Period.To) <= activeFor
 
-	if continuous || present && (stillThere || i.Endangers(e.Now) || i.Silent) {
+	if continuous || present && (stillThere || again) {
 		i.Period.From = kept.Period.From
 		kept.Period = i.Period
 	}

@@ -102,7 +102,20 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	_, i.Period.To = Span(i)
 	i.Line = cmp.Or(i.Line, i.pastLine)
 	i.Advice, i.Instruction = format.Text{}, Instruction{}
+
+	// The symptom of a stall lasts for seconds, and can open and end an incident in every Step. That would push all others out.
+	if len(past) > 0 && i.Cause == Stall && i.repeats(&past[0]) {
+		past = past[1:]
+	}
+
 	return withoutOldest(append([]Incident{*i}, past...))
+}
+
+// repeats reports whether an incident that ends is the same as one that has only just ended, and that had raised no alarm.
+func (i *Incident) repeats(ended *Incident) bool {
+	same := ended.Key == i.Key && ended.Cause == i.Cause
+
+	return same && i.Ended.Sub(ended.Ended) < badFor && !ended.Alarm.Raised()
 }
 
 // consequences updates what the incident has cost and what it is expected to cost. Nodes that have lost each other

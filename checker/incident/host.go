@@ -56,7 +56,8 @@ func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 // dueTo reports whether a problem of a node itself explains the bad paths of an incident at that node.
 func (i *Incident) dueTo(now time.Time, x Symptom) bool {
 	// A stall holds up all links of a host. Loss or a cut that has stayed on one link lies in the network.
-	if x.Cause == Stall && i.Place.Link != AllLinks && now.Sub(i.Began()) > x.Gap+timeError {
+	onOneLink := i.Place.Link != AllLinks && now.Sub(i.Began()) > x.Gap+timeError
+	if x.Cause == Stall && (onOneLink || i.fencedByNetwork()) {
 		return false
 	}
 

@@ -259,3 +259,16 @@ func TestCutTakesOverOutage(t *testing.T) {
 		}
 	}
 }
+
+// TestStallEndsOnce ends the same stall in several Steps in a row.
+func TestStallEndsOnce(t *testing.T) {
+	var past []Incident
+	for _, after := range []time.Duration{0, 50 * time.Millisecond, time.Second, time.Minute} {
+		stall := Incident{Key: "1,2/host", Cause: Stall, Since: faultBegan}
+		past = stall.end(faultBegan.Add(after), past)
+	}
+
+	if len(past) != 2 {
+		t.Errorf("%d past incidents, want one for the first second and one for the next minute", len(past))
+	}
+}

@@ -61,12 +61,13 @@ func (i *Incident) exceedsStall(now time.Time, silence time.Duration) bool {
 }
 
 // outweighsStalls reports whether the incident is a fault of the network that has done more than the stalls of its hosts could:
-// it has lost many packets, or carried nothing for much longer than any of them.
+// it has lost many packets, carried nothing for much longer than any of them, or fenced nodes.
 func (i *Incident) outweighsStalls() bool {
 	gap := i.WorstGap.Duration()
 	cut := i.Cause == Cut && gap >= badFor && gap > stallFactor*i.LongestStall.Duration()
+	lossy := i.Cause.IsLossOrDelay() && i.hasLostMany()
 
-	return cut || i.Cause.IsLossOrDelay() && i.hasLostMany()
+	return cut || lossy || i.fencedByNetwork()
 }
 
 // onlyHoldsUp reports whether the incident is stalls, or the short delays that stalls also cause.

@@ -84,6 +84,9 @@ func (f *Figures) Loss() (out, back float64, varies bool) {
 // lossSpan returns the time of the lossy periods and the downtimes. The fault may have begun with a delay, and may end with one.
 func (f *Figures) lossSpan() (from, to time.Time) {
 	lossy := slices.DeleteFunc(slices.Clone(f.Periods), func(p period.Period) bool { return !isLossy(p) })
+	if n := len(f.Stops); len(lossy) == 0 && n > 0 && f.Stops[n-1].AtLeast { // The incident may go on while a host is down.
+		return f.From, instants.Earlier(f.Stops[n-1].To, f.To)
+	}
 	if len(lossy) == 0 {
 		return f.From, f.To
 	}

@@ -327,7 +327,7 @@ func removedAccount(f *facts.Facts, i *checker.Incident) account {
 
 	// The incident has opened in the Step of the removal, so its fault has never been put into words.
 	if a.Fault.Past.IsZero() {
-		a.Fault = faultOf(where, "the configuration has changed", "the configuration changed")
+		a.Fault = faultOf(where, "the configuration changed", "the configuration changed")
 	}
 
 	return a

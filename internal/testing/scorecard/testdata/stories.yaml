@@ -171,3 +171,15 @@
   never: [the network of, still missing]
   most: 9
   keeps: ["true", no early all-clear]
+
+- name: the-agents-start-during-a-cut
+  kind: outage-cut
+  cluster: {sites: [3], links: 1}
+  faults:
+    - {from: 20s, until: 65s, what: silence, nodes: [3]}
+    - {from: 15s, until: 50s, what: agent stopped, nodes: [1, 2, 3]}
+  tail: 90s
+  told:
+    - {severity: critical, kind: cut}
+    - {phase: ended, says: '(?s)no quorum for at least.*It lasted at least'}
+  most: 6
