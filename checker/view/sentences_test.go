@@ -23,7 +23,7 @@ func TestTimelineAfterGuestsHaveMoved(t *testing.T) {
 // TestLinkWithGaps has a degraded path without a figure of loss or delay.
 func TestLinkWithGaps(t *testing.T) {
 	r := checkertest.Report(at, checkertest.Healthy, 5, 2)
-	r.Paths[len(r.Paths)-1].State = checker.PathDegraded
+	r.Paths[len(r.Paths)-1].State, r.Standing = checker.PathDegraded, nil
 
 	if got := fmt.Sprintf("%+v", view.NewMap(r)); !strings.Contains(got, "has gaps") || strings.Contains(got, "is has") {
 		t.Errorf("the map is %s", got)
