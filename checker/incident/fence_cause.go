@@ -51,7 +51,7 @@ func (i *Incident) noteFenceCause(now time.Time) {
 	ofNetwork := i.Cause != Unknown && !i.Cause.IsLocal()
 
 	switch {
-	case fenced && kept != nil && !kept.describes(i):
+	case fenced && kept != nil && !kept.describes(i): // The incident has turned to another fault.
 	case fenced && kept == nil && i.Returned.After(i.Resets[0].Since): // The present fault began after the countdown.
 	case !fenced && !i.Counting():
 		i.FenceCause = nil

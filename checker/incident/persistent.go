@@ -227,7 +227,7 @@ func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 		s.Past = old.end(e.Now, s.Past)
 		fallthrough
 	case old.resumed():
-		cut.Period = Period{From: since, Opened: e.Now}
+		cut.Period, cut.FenceCause = Period{From: since, Opened: e.Now}, nil // The record of the line keeps its fence.
 	default:
 		cut.Period = old.Period
 	}

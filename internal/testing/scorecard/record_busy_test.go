@@ -1,8 +1,8 @@
 package scorecard
 
 import (
+	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -41,20 +41,21 @@ func TestRecordOnBusyHosts(t *testing.T) {
 				key   string
 				cause incident.Cause
 				says  string
-			}{{"2@1", incident.Cut, "stopped"}, {"2@0", incident.Loss, "% of the packets"}, {"3", incident.Cut, "stopped"}} {
+			}{{"2@1", incident.Cut, `2[34]\d(\.\d+)? s`}, {"2@0", incident.Loss, "% of the packets"}, {"3", incident.Cut, `at least \d\d(\.\d+)? s`}} {
 				isFault := func(i incident.Incident) bool {
 					const within = 10 * s
 					from, to := incident.Span(&i)
 					timed := (from.Sub(p.Start)-faults[k].From).Abs() <= within && (to.Sub(p.Start)-faults[k].Until).Abs() <= within
 
-					return i.Key == want.key && i.Cause == want.cause && timed
+					return i.HasKey(want.key) && i.Place.Key() == want.key && i.Cause == want.cause && timed
 				}
 				if !slices.ContainsFunc(slices.Concat(list.Open, list.Past), isFault) {
 					p.t.Errorf("%s does not list the %s at %s with its times", n.Name, want.cause, want.key)
 				}
 
 				at := p.Start.Add(faults[k].From + 30*s).UTC().Format(time.RFC3339)
-				if sheet := ask[archive.SheetAnswer](p, n, "sheet?incident="+want.key+"&at="+at); !strings.Contains(sheet.Headline, want.says) {
+				sheet := ask[archive.SheetAnswer](p, n, "sheet?incident="+want.key+"&at="+at)
+				if !regexp.MustCompile(want.says).MatchString(sheet.Headline) {
 					p.t.Errorf("%s reports about %s: %s %s", n.Name, want.key, sheet.Headline, sheet.Lead)
 				}
 			}
