@@ -37,7 +37,7 @@ func ParseInventory(data []byte) (*Inventory, error) {
 	}
 
 	h := &inv.Host
-	texts := slices.Concat([]string{h.Arch, h.Vendor, h.QEMU, h.QEMUServer}, []string(h.Flags), h.Bridges)
+	texts := slices.Concat([]string{h.Arch, h.Vendor, h.QEMU, h.QEMUServer, h.Manager, h.HAManager, h.Container}, []string(h.Flags), h.Bridges)
 	for _, q := range inv.QEMUs {
 		texts = append(texts, q.Version)
 	}

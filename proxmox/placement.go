@@ -78,7 +78,7 @@ func (s *Snapshot) placement() *Placement {
 	rules := s.rulesInForce()
 	c.Affinities, c.Together, c.Apart = nil, rules.bundles, rules.separate
 	for _, r := range rules.node {
-		affinity := placement.Affinity{Guests: r.Services, Strict: r.Strict, NoFailback: r.NoFailback}
+		affinity := placement.Affinity{Guests: r.Services, Strict: r.Strict, FromRules: !r.Group, NoFailback: r.NoFailback}
 		for _, n := range s.Nodes {
 			if priority, named := r.Nodes[n.Name]; named {
 				affinity.Nodes = append(affinity.Nodes, placement.Rank{Node: n.Name, Priority: priority})

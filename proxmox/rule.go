@@ -16,6 +16,7 @@ type Rule struct {
 	Together bool           // resource affinity: on the same node; otherwise on different ones
 	Disabled bool
 	Avoid    bool // node affinity: Nodes are those to avoid
+	Group    bool // node affinity: it is an HA group
 
 	// NoFailback has the services of a node affinity that stay on a node of a lower priority.
 	NoFailback []string
@@ -45,7 +46,7 @@ func RuleFrom(kind, id string, keys map[string]string) (Rule, bool) {
 
 // GroupRule creates a Rule from an HA group, a section of groups.cfg or an entry of /cluster/ha/groups. services are the SIDs of its members.
 func GroupRule(id string, keys map[string]string, services []string) Rule {
-	r := Rule{ID: id, Kind: NodeAffinity, Services: services, Nodes: nodePriorities(keys["nodes"]), Strict: isTrue(keys["restricted"])}
+	r := Rule{ID: id, Kind: NodeAffinity, Group: true, Services: services, Nodes: nodePriorities(keys["nodes"]), Strict: isTrue(keys["restricted"])}
 	if isTrue(keys["nofailback"]) {
 		r.NoFailback = services
 	}

@@ -59,11 +59,7 @@ type choice struct {
 
 func (c *Cluster) without(closed []string) *choice {
 	ch := &choice{Cluster: c, closed: closed, hosts: map[string]*host{}}
-	for _, n := range c.Nodes {
-		if !n.Away && !n.Maintenance && !slices.Contains(closed, n.Name) {
-			ch.open = append(ch.open, n.Name)
-		}
-	}
+	ch.open = slices.DeleteFunc(ch.online(), func(node string) bool { return slices.Contains(closed, node) })
 
 	demands := c.DemandsByID()
 	nothing := &Needs{}
@@ -81,6 +77,17 @@ func (c *Cluster) without(closed []string) *choice {
 	ch.applyRules()
 
 	return ch
+}
+
+// online returns the nodes that take guests now, before the question takes any away.
+func (ch *choice) online() (nodes []string) {
+	for _, n := range ch.Nodes {
+		if !n.Away && !n.Maintenance {
+			nodes = append(nodes, n.Name)
+		}
+	}
+
+	return nodes
 }
 
 // compareIDs orders guests by their numbers.

@@ -89,6 +89,9 @@ type Affinity struct {
 	Nodes  []Rank   `json:"nodes"`
 	Strict bool     `json:"strict,omitempty"`
 
+	// FromRules says that it is no group, so that failback can be turned off for a single guest.
+	FromRules bool `json:"from_rules,omitempty"`
+
 	// NoFailback has those of the Guests that HA leaves on a node of a lower priority.
 	NoFailback []string `json:"no_failback,omitempty"`
 }

@@ -34,6 +34,10 @@ type Demand struct {
 	// QEMU is the version that runs the VM, such as "10.0.2". It is empty if that is unknown.
 	QEMU string `json:"qemu,omitempty"`
 
+	// Identity says that its configuration has a uid, and Pending that it has changes which apply when the guest stops.
+	Identity bool `json:"identity,omitempty"`
+	Pending  bool `json:"pending,omitempty"`
+
 	// Started is when the process of the guest began, by the clock of its node. It is zero if that is unknown.
 	Started time.Time `json:"-"`
 

@@ -22,6 +22,7 @@ const (
 
 	JobRemoved Reason = "job-removed"
 	NewDisk    Reason = "new-disk"
+	OldNode    Reason = "pve-version"
 )
 
 // The reasons that are only ever the fact of a Gap, or of a fate that is unknown.
@@ -47,6 +48,7 @@ type Obstacle struct {
 	Node string `json:"node,omitempty"`
 
 	// Name is what the node lacks: a bridge, a storage, a flag or vendor of the CPU, an architecture, or a version of QEMU.
+	// For OldNode it is the version of Proxmox VE that the node has.
 	Name string `json:"name,omitempty"`
 
 	// Need and Have are bytes or CPUs.
@@ -184,6 +186,10 @@ func (ch *choice) try(g *guest, node string, w way) *trial {
 	}
 	if t.way == byMigration {
 		t.checkJob(!g.container())
+		t.checkIdentity()
+	}
+	if t.way == byMigration && g.container() {
+		t.checkContainerTarget()
 	}
 	t.checkVolumes()
 	t.checkBridges()
@@ -263,16 +269,6 @@ func (t *trial) checkQEMU() {
 	default:
 		t.doubt(OldMachine)
 	}
-}
-
-// numbers returns the parts of a version. What is no number is older than all.
-func numbers(version string) (all []int) {
-	for part := range strings.SplitSeq(version, ".") {
-		n, _ := strconv.Atoi(part)
-		all = append(all, n)
-	}
-
-	return all
 }
 
 // release returns the first two numbers of a version, which are those of its newest machine type.
@@ -428,7 +424,7 @@ func (ch *choice) narrow(g *guest, w way, free room) {
 // closer returns the obstacle on the node that is nearer to taking a guest. One that lacks only room is nearest.
 func closer(a, b Obstacle) Obstacle {
 	rank := func(o Obstacle) int {
-		return slices.Index([]Reason{OtherCPU, FewCPUs, OldQEMU, Inactive, NoBridge, NoSpace, NoMemory}, o.Reason)
+		return slices.Index([]Reason{OtherCPU, FewCPUs, OldQEMU, Inactive, NoBridge, OldNode, NoSpace, NoMemory}, o.Reason)
 	}
 	if a.Reason == "" || cmp.Or(cmp.Compare(rank(b), rank(a)), cmp.Compare(b.Have, a.Have)) > 0 {
 		return b

@@ -63,6 +63,14 @@ type Host struct {
 	// QEMUServer is the installed version of Proxmox VE's package qemu-server, such as "9.2.6".
 	QEMUServer string `json:"qemu_server,omitempty"`
 
+	// Manager, HAManager and Container are the versions of pve-manager, pve-ha-manager and pve-container.
+	Manager   string `json:"pve_manager,omitempty"`
+	HAManager string `json:"pve_ha_manager,omitempty"`
+	Container string `json:"pve_container,omitempty"`
+
+	// Backup is nil if the node's vzdump.conf is unknown.
+	Backup *BackupDefaults `json:"vzdump,omitempty"`
+
 	// CloudInits has the numbers of the guests with a cloud-init drive on the node, for each kind of storage that it could list.
 	CloudInits map[string][]int `json:"cloud_inits,omitempty"`
 
@@ -74,6 +82,13 @@ type Host struct {
 	// none is set, or if the addresses are unknown.
 	Network   netip.Prefix `json:"network,omitzero"`
 	Addresses []netip.Addr `json:"addresses,omitempty"`
+}
+
+// BackupDefaults is what a node's vzdump.conf sets for the backup jobs that do not set it themselves.
+type BackupDefaults struct {
+	// Limit is in KiB/s, and 0 if there is none.
+	Limit    int64 `json:"bwlimit,omitempty"`
+	Fleecing bool  `json:"fleecing,omitempty"`
 }
 
 // Offer returns what a node offers. Everything is unknown for a node that c lacks.

@@ -78,6 +78,10 @@ type Remedy struct {
 	// To is the node for Send, Visit and Relocate.
 	To string
 
+	// Pin says that the guest's failback has to be off until its node is back. HA refuses the node To otherwise, because
+	// the guest prefers a node that is still online.
+	Pin bool
+
 	// Recall is a guest that must run together with this one, and moves away. It has to come back before this one starts
 	// again, or HA migrates this one to it, even if it cannot start there.
 	Recall string
@@ -146,6 +150,7 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 	for i, g := range guests {
 		if to := all[i].Remedy.To; to != "" {
 			all[i].Targets, all[i].Gaps = []string{to}, ch.gapsOn(g, []string{to}, byMigration)
+			all[i].Remedy.Pin = g.affinity != nil && g.affinity.FromRules && !g.allowedByRules(ch.online())(to)
 		}
 	}
 
@@ -170,8 +175,10 @@ func (ch *choice) prospect(g *guest) Prospect {
 	p.Foreign = g.needs.Foreign && g.State != Failed
 
 	switch {
+	case ch.stopsDisarmed(g):
+		p.Reason = Disarmed
 	case ch.Disarm != "" && g.active():
-		// At a reboot even a disarmed LRM waits until the manager has frozen the guest, which a disarmed one never does.
+		// At a reboot this LRM waits until the manager has frozen the guest, which a disarmed one never does.
 		p.Reboot = Unknown
 		p.Reason = Disarmed
 	case g.State == Unmanaged:
@@ -328,8 +335,11 @@ func (ch *choice) destinations(g *guest, c candidates, stopping []string) []stri
 	}
 
 	suitable := slices.DeleteFunc(g.needs.Move.among(c.allowed), ch.stalled)
-	if g.needs.Cold {
-		// HA would later try for ever to migrate it live to a node that it prefers.
+
+	// HA would later try for ever to migrate a cold VM live to a node that it prefers. A guest of a group cannot be
+	// pinned, which matters while a cluster is being upgraded from Proxmox VE 8.
+	inGroup := g.affinity != nil && !g.affinity.FromRules
+	if g.needs.Cold || inGroup && ch.mayCheckRules() {
 		later := g.preferred(slices.Concat(ch.open, stopping))
 		suitable = slices.DeleteFunc(suitable, func(node string) bool { return !slices.Contains(later, node) })
 	}

@@ -21,6 +21,7 @@ var reasonWords = map[Reason]string{
 	IdleDrive:  "drive of the host in a snapshot or a pending change",
 	FailedJob:  "its replication fails",
 	OldMachine: "HA may choose a node with an older QEMU",
+	OldNode:    "HA may choose a node with an older Proxmox VE",
 	Snippet:    "local snippet, which other nodes may lack",
 	Storage:    "storage that other nodes lack",
 	Rule:       "HA rule",
@@ -56,6 +57,8 @@ func (o Obstacle) String() string {
 		return fmt.Sprintf("it has %d cores, and %s has %s", o.Need, o.Node, format.Count(int(o.Have), "CPU"))
 	case OldQEMU:
 		return fmt.Sprintf("the QEMU of %s is older than %s", o.Node, o.Name)
+	case OldNode:
+		return fmt.Sprintf("%s runs Proxmox VE %s, but the guest's identity needs %s or later", o.Node, o.Name, IdentitySince)
 	case Inactive:
 		return fmt.Sprintf("storage %s is not active on %s", o.Name, o.Node)
 	case NoBridge:
@@ -92,6 +95,7 @@ var factWords = []struct {
 	{OtherVendor, "another vendor's CPU"},
 	{OldMachine, "the older QEMU"},
 	{OldServer, "a qemu-server that may be older"},
+	{OldNode, "a Proxmox VE that may be older"},
 	{ThinDisk, "whether its thin disks fit"},
 	{Leftover, "a cloud-init volume that may be left"},
 }

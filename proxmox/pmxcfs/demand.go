@@ -80,6 +80,7 @@ func (o *offers) demandOf(g *proxmox.Guest, n *needs, status guestStatus) placem
 	d := placement.Demand{
 		ID: g.SID(), Name: g.Name, Memory: wholeNumber(cmp.Or(s.memory, defaultMemory), 32) << 20,
 		Volumes: o.volumesOf(n), Bridges: s.bridges, MACs: s.macs, Unchecked: n.unchecked,
+		Identity: n.identity, Pending: n.pending,
 	}
 
 	for _, v := range n.volumes {
@@ -138,7 +139,8 @@ func (o *offers) volumesOf(n *needs) (sums []placement.Volume) {
 		}
 
 		local := !v.image && !v.generated && o.storages[v.storage].unshared()
-		kind := placement.Volume{Storage: v.storage, Local: local, Replicated: local && v.replicated, Idle: i >= len(n.volumes)}
+		needsReplica := local && v.replicated && !o.storages[v.storage].foreign() // A foreign storage may be shared after all.
+		kind := placement.Volume{Storage: v.storage, Local: local, Replicated: needsReplica, Idle: i >= len(n.volumes)}
 		if s := o.storages[v.storage]; local {
 			kind.Thin, kind.Limit = s.thin || strings.HasPrefix(v.name, "subvol-"), s.limit
 		}

@@ -137,9 +137,11 @@ func ownFiles(upgraded time.Time) map[string]string {
 		"usr/share/kvm/recognized-CPUID-flags-x86_64": "aes avx sse4.2\n",
 		"proc/spl/kstat/zfs/arcstats":                 "9 1 0x01 147 39984 1 2\nname     type data\nc_min    4    1000\nsize     4    3758096384\nl2_size  4    7\n",
 
-		"var/lib/dpkg/status": "Package: pve-qemu-kvm\nVersion: 10.0.2-4\n\nPackage: qemu-server\nVersion: 9.2.6\n",
-		"var/log/dpkg.log.1":  stamp(upgraded.AddDate(0, 0, -20)) + " startup archives unpack\n",
-		"var/log/dpkg.log":    stamp(upgraded) + " upgrade pve-qemu-kvm:amd64 9.2.0-7 10.0.2-4\n" + stamp(upgraded) + " status installed pve-qemu-kvm:amd64 10.0.2-4\n",
+		"var/lib/dpkg/status": "Package: pve-qemu-kvm\nVersion: 10.0.2-4\n\nPackage: qemu-server\nVersion: 9.2.6\n\n" +
+			"Package: pve-manager\nVersion: 9.3.1\n\nPackage: pve-ha-manager\nVersion: 5.2.8\n\nPackage: pve-container\nVersion: 6.1.30\n",
+		"etc/vzdump.conf":    "#bwlimit: KBPS\nbwlimit: 5000\nfleecing: 1,storage=thin\n",
+		"var/log/dpkg.log.1": stamp(upgraded.AddDate(0, 0, -20)) + " startup archives unpack\n",
+		"var/log/dpkg.log":   stamp(upgraded) + " upgrade pve-qemu-kvm:amd64 9.2.0-7 10.0.2-4\n" + stamp(upgraded) + " status installed pve-qemu-kvm:amd64 10.0.2-4\n",
 
 		"sys/class/net/vmbr0/bridge/stp_state": "", "sys/class/net/tapas/bridge/stp_state": "", "sys/class/net/fwbr100i0/bridge/stp_state": "",
 		"sys/class/net/eno1/device/vendor": "", "sys/class/net/vmbr1/mtu": "",
@@ -163,6 +165,7 @@ func TestInventory(t *testing.T) {
 		host := &placement.Host{
 			Arch: "x86_64", Vendor: "GenuineIntel", Flags: placement.Flags{"aes", "sse4_2"},
 			QEMU: "10.0.2", QEMUServer: "9.2.6", Bridges: []string{"tapas", "vmbr0"}, BridgesKnown: true,
+			Manager: "9.3.1", HAManager: "5.2.8", Container: "6.1.30", Backup: &placement.BackupDefaults{Limit: 5000, Fleecing: true},
 		}
 		if !reflect.DeepEqual(c.Offers[0].Host, host) || c.Offers[2].Host != nil || s.Placement.Offers[0].Host != nil {
 			t.Errorf("got %+v", c.Offers[0].Host)

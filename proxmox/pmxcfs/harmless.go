@@ -6,13 +6,13 @@ import (
 )
 
 // harmlessKeys ask nothing of a node that needs and shape do not note. They lack their numbers, and come from the schemas
-// in QemuServer.pm of qemu-server 9.2.6 and in LXC/Config.pm of pve-container 6.1.10.
+// in QemuServer.pm of qemu-server 9.2.26 and in LXC/Config.pm of pve-container 6.1.30.
 var harmlessKeys = strings.Fields(`
 	arch cores cpulimit cpuunits description memory nameserver net onboot ostype parent protection searchdomain snaptime
 	startup tags template
 
 	acpi agent allow-ksm audio autostart balloon bios boot bootdisk cpu freeze hotplug keephugepages keyboard kvm localtime
-	machine meta migrate_downtime migrate_speed name reboot scsihw shares smbios sockets spice_enhancements startdate tablet
+	machine migrate_downtime migrate_speed name reboot scsihw shares smbios sockets spice_enhancements startdate tablet
 	tdf vcpus vmgenid vmstatestorage watchdog
 	cipassword citype ciupgrade ciuser ipconfig sshkeys
 

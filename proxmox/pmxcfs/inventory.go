@@ -18,7 +18,7 @@ type inventoryReader struct {
 	at     time.Time
 	latest *proxmox.Inventory
 
-	qemu, qemuServer proxmox.InstalledPackage
+	packages map[string]*proxmox.InstalledPackage
 
 	cloudInits map[string][]int
 	listedAt   time.Time
@@ -34,7 +34,7 @@ func (r *inventoryReader) read(host fs.FS, now time.Time, runs []proxmox.Replica
 		return r.latest
 	}
 
-	if version := r.qemu.Version(host); r.software == nil || version != r.version {
+	if version := r.installed(host, qemuPackage); r.software == nil || version != r.version {
 		r.software, r.version = readSoftware(host, version), version
 	}
 
@@ -43,7 +43,11 @@ func (r *inventoryReader) read(host fs.FS, now time.Time, runs []proxmox.Replica
 	}
 
 	inv := *r.software
-	inv.Host.QEMUServer, inv.Host.CloudInits = proxmox.UpstreamVersion(r.qemuServer.Version(host)), r.cloudInits
+	inv.Host.QEMUServer = proxmox.UpstreamVersion(r.installed(host, "qemu-server"))
+	inv.Host.Manager = proxmox.UpstreamVersion(r.installed(host, "pve-manager"))
+	inv.Host.HAManager = proxmox.UpstreamVersion(r.installed(host, "pve-ha-manager"))
+	inv.Host.Container = proxmox.UpstreamVersion(r.installed(host, "pve-container"))
+	inv.Host.CloudInits, inv.Host.Backup = r.cloudInits, readBackupDefaults(host)
 	inv.Host.Bridges, inv.Host.BridgesKnown = readBridges(host)
 	inv.Cache, inv.MinCache = parseARC(textOf(host, "proc/spl/kstat/zfs/arcstats"))
 	inv.Replicas = proxmox.ReplicaStates(runs)
@@ -51,6 +55,15 @@ func (r *inventoryReader) read(host fs.FS, now time.Time, runs []proxmox.Replica
 	r.at, r.latest = now, &inv
 
 	return r.latest
+}
+
+// installed returns the version of a package, or "" if it is unknown.
+func (r *inventoryReader) installed(host fs.FS, name string) string {
+	if r.packages[name] == nil {
+		r.packages[name] = &proxmox.InstalledPackage{Name: name}
+	}
+
+	return r.packages[name].Version(host)
 }
 
 // textOf returns the content of a file, or "" if it cannot be read.

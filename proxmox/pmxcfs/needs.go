@@ -16,7 +16,7 @@ import (
 type needs struct {
 	shape shape
 
-	hardware bool     // something of the host itself, by its path or address
+	hardware bool     // something of the host itself, by its path or address, without which it does not start
 	mappings []string // devices and directories by the names of their mappings: "pci/gpu"
 	volumes  []volume
 
@@ -25,6 +25,12 @@ type needs struct {
 
 	// bound says that a migration refuses the hardware. That of a container does not look at its devices.
 	bound bool
+
+	// commonDevice says that a start needs a device which many hosts have: a CD drive or a built-in serial port.
+	commonDevice bool
+
+	// identity says that it has a uid, and pending that it has pending changes.
+	identity, pending bool
 
 	// idleDrive says that a snapshot or a pending change names a drive of the host.
 	idleDrive bool
@@ -70,13 +76,14 @@ func parseNeeds(text string) *needs {
 		}
 
 		match := configLine.FindStringSubmatch(line)
-		if match == nil || strings.Contains(section, ":") { // Such a section has Proxmox VE's own notes.
+		if match == nil || strings.Contains(section, ":") && !isPending(section) { // Such a section has Proxmox VE's own notes.
 			continue
 		}
 
 		key, value := strings.TrimRight(match[1], "0123456789"), strings.TrimSpace(match[2])
+		n.pending = n.pending || isPending(section)
 		if section != "" || key == "unused" {
-			n.addIdle(key, value, section != "" && !strings.HasSuffix(section, "pending"))
+			n.addIdle(key, value, section != "" && !isPending(section))
 		} else {
 			n.add(key, value)
 		}
@@ -84,6 +91,9 @@ func parseNeeds(text string) *needs {
 
 	return n
 }
+
+// isPending reports whether a section has the pending changes of a VM or of a container.
+func isPending(section string) bool { return section == "pending" || section == "pve:pending" }
 
 // volumeKeys are the keys of disks, mount points and CD images.
 var volumeKeys = []string{"ide", "sata", "scsi", "virtio", "efidisk", "tpmstate", "rootfs", "mp"}
@@ -102,8 +112,10 @@ func (n *needs) add(key, value string) {
 		switch {
 		case options["mapping"] != "":
 			n.mappings = append(n.mappings, strings.TrimPrefix(key, "host")+"/"+options["mapping"])
-		case !strings.EqualFold(cmp.Or(options["host"], options[""]), "spice"):
+		case key == "hostpci":
 			n.bind()
+		case !strings.EqualFold(cmp.Or(options["host"], options[""]), "spice"):
+			n.bound = true // QEMU starts without a USB device, and attaches it when it appears.
 		}
 
 	case "virtiofs":
@@ -111,15 +123,26 @@ func (n *needs) add(key, value string) {
 		n.mappings = append(n.mappings, "directory/"+cmp.Or(options["dirid"], options[""]))
 
 	case "serial":
-		if value != "socket" {
+		if builtInSerial.MatchString(value) {
+			n.bound, n.commonDevice = true, true
+		} else if value != "socket" {
 			n.bind()
 		}
 
-	case "dev", "lxc.mount.entry":
-		n.hardware = n.hardware || !everyHostHas.MatchString(value)
+	case "dev":
+		n.hardware = n.hardware || !everyHostHas.MatchString(properties(value, "path")["path"])
 
-	case "parallel", "ivshmem":
+	case "lxc.mount.entry":
+		n.hardware = n.hardware || mountNeedsHost(value)
+
+	case "parallel":
 		n.bind()
+
+	case "ivshmem":
+		n.bound = true // A start creates the shared memory.
+
+	case "meta":
+		n.identity = parseOptions(value)["uid"] != ""
 
 	case "amd-sev", "intel-tdx":
 		n.cold = true
@@ -196,7 +219,7 @@ func (n *needs) namesStorage() bool {
 	return n != nil && slices.ContainsFunc(n.volumes, func(v volume) bool { return v.storage != "local" })
 }
 
-// bind notes something of the host with which no migration succeeds.
+// bind notes something of the host that a start needs, and with which no migration succeeds.
 func (n *needs) bind() {
 	n.hardware = true
 	n.bound = true
@@ -219,7 +242,21 @@ func (n *needs) addIdle(key, value string, snapshot bool) {
 }
 
 // everyHostHas matches what containers mount or pass through that is no hardware.
-var everyHostHas = regexp.MustCompile(`^(path=)?(/dev/(net|net/tun|fuse|kmsg|random|urandom)|proc|sysfs|tmpfs)($|[ ,])`)
+var everyHostHas = regexp.MustCompile(`^/dev/(net|net/tun|fuse|kmsg|random|urandom|null|zero|full|loop-control)/?$`)
+
+var builtInSerial = regexp.MustCompile(`^/dev/ttyS[0-3]$`)
+
+// virtualFileSystems have no source on the host.
+var virtualFileSystems = []string{"proc", "sysfs", "tmpfs", "devtmpfs", "devpts", "mqueue", "cgroup", "cgroup2"}
+
+// mountNeedsHost reports whether a container does not start on a node that lacks the source of an lxc.mount.entry. That
+// has the format of fstab. With the option "optional", LXC goes on when the mount fails (lxc.container.conf(5)).
+func mountNeedsHost(entry string) bool {
+	fields := append(strings.Fields(entry), "", "", "", "")
+	source, fileSystem, options := fields[0], fields[2], strings.Split(fields[3], ",")
+
+	return !slices.Contains(options, "optional") && !slices.Contains(virtualFileSystems, fileSystem) && !everyHostHas.MatchString(source)
+}
 
 // linkedClone matches the name of a volume that begins with that of its base, such as base-90-disk-0/vm-100-disk-0.
 var linkedClone = regexp.MustCompile(`(^|/)base(vol)?-\d+-[^/]*/`)
@@ -241,7 +278,9 @@ func (n *needs) addVolume(options map[string]string) {
 	switch {
 	case source == "none":
 	case strings.HasPrefix(source, "/") && isOn(options["shared"]): // Proxmox VE ignores that option for a volume.
-	case strings.HasPrefix(source, "/"), !onStorage: // The latter is "cdrom", the host's drive.
+	case source == "cdrom": // It is the host's drive (QemuServer/Drive.pm get_cdrom_path).
+		n.bound, n.commonDevice = true, true
+	case strings.HasPrefix(source, "/"), !onStorage:
 		n.bind()
 	default:
 		n.volumes = append(n.volumes, volume{

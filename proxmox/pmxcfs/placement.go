@@ -164,7 +164,7 @@ func (p *pass) groupGuests(s *proxmox.Snapshot, offered *offers, known map[int]g
 
 		sid := g.SID()
 		c := offered.others(g.Node)
-		offered.narrowStart(&c, g.ID, known[g.ID].needs)
+		offered.narrowStart(&c, &g, known[g.ID].needs)
 		c.drop(placement.Rule, func(node string) bool { return managed[sid] && slices.Contains(forbidden[sid], node) })
 
 		group := proxmox.GuestGroup{Node: g.Node, Managed: managed[sid], Tie: proxmox.Tie(c.limit)}

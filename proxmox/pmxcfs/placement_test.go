@@ -59,7 +59,7 @@ var placements = []struct{ name, kind, config, rules, want string }{
 	{"a PCI device", "qemu", "hostpci0: 0000:01:00,pcie=1", "", "device []"},
 	{"a mapped one", "qemu", "hostpci0: mapping=gpu", "", "device [n3]"},
 	{"a mapped one and a replica", "qemu", "hostpci0: mapping=gpu\nscsi0: tank:d", "", "device [n3]"},
-	{"a USB device", "qemu", "usb0: host=046d:c52b", "", "device []"},
+	{"a USB device", "qemu", "usb0: host=046d:c52b", "", " []"},
 	{"virtual USB and serial ports", "qemu", "usb0: spice\nserial0: socket", "", " []"},
 	{"a container", "lxc", "rootfs: ceph:vm-100-disk-0\ndev0: /dev/net/tun", "", " []"},
 	{"a bind mount", "lxc", "rootfs: ceph:d\nmp0: /srv/media,mp=/media", "", "device []"},

@@ -57,7 +57,7 @@ func (c *choice) reach() placement.Reach {
 }
 
 // narrowStart removes the nodes on which a guest could not start as they are. n is nil if its needs are unknown.
-func (o *offers) narrowStart(c *choice, guest int, n *needs) {
+func (o *offers) narrowStart(c *choice, g *proxmox.Guest, n *needs) {
 	if n == nil {
 		c.keep(placement.Unread, nil)
 		return
@@ -66,7 +66,15 @@ func (o *offers) narrowStart(c *choice, guest int, n *needs) {
 	if n.hardware {
 		c.keep(placement.Device, nil)
 	}
+	if n.commonDevice {
+		c.doubt = placement.Device
+	}
 	o.narrowCommon(c, n)
+
+	// A VM does not start from a storage that no longer allows its content (QemuServer.pm check_volume_storage_type).
+	if g.Kind == proxmox.VM && o.refusesContent(g, n) {
+		c.keep(placement.Storage, nil)
+	}
 
 	for _, name := range n.snippets {
 		c.keepSnippet(o.storages[name])
@@ -78,8 +86,8 @@ func (o *offers) narrowStart(c *choice, guest int, n *needs) {
 		case s.shared, v.generated:
 		case s.foreign():
 			c.doubt = placement.Storage
-		case v.replicated && !v.borrowedBy(guest):
-			c.keep(placement.Disk, o.replicas(guest))
+		case v.replicated && !v.borrowedBy(g.ID):
+			c.keep(placement.Disk, o.replicas(g.ID))
 		default:
 			c.keep(placement.Disk, nil)
 		}
@@ -89,6 +97,11 @@ func (o *offers) narrowStart(c *choice, guest int, n *needs) {
 	if n.lock != "" && !slices.Contains(removedLocks, n.lock) {
 		c.doubt = placement.Locked
 	}
+}
+
+// refusesContent reports whether storage.cfg forbids one of the volumes with which a guest runs.
+func (o *offers) refusesContent(g *proxmox.Guest, n *needs) bool {
+	return slices.ContainsFunc(n.volumes, func(v volume) bool { return o.storages[v.storage].refuses(g.Kind, v) })
 }
 
 // removedLocks are those that the manager removes after a fence (HA/Manager.pm fence_recovery_cleanup).
@@ -125,7 +138,7 @@ func (o *offers) narrowMove(c *choice, g *proxmox.Guest, n *needs) {
 
 	// A guest runs on when its storage no longer allows its content, but no migration begins (QemuServer.pm
 	// check_storage_availability, LXC/Migrate.pm prepare).
-	if slices.ContainsFunc(n.volumes, func(v volume) bool { return o.storages[v.storage].refuses(g.Kind, v) }) {
+	if o.refusesContent(g, n) {
 		c.keep(placement.Storage, nil)
 	}
 
@@ -157,7 +170,7 @@ func (o *offers) narrowMove(c *choice, g *proxmox.Guest, n *needs) {
 // needsOf returns what a guest asks of the other nodes.
 func (o *offers) needsOf(g *proxmox.Guest, n *needs) placement.Needs {
 	start, move := o.others(g.Node), o.others(g.Node)
-	o.narrowStart(&start, g.ID, n)
+	o.narrowStart(&start, g, n)
 	o.narrowMove(&move, g, n)
 
 	return placement.Needs{

@@ -35,7 +35,7 @@ func New(host fs.FS) *Reader {
 	return &Reader{
 		host: host, guests: map[int]guest{},
 		haPackage: proxmox.InstalledPackage{Name: "pve-ha-manager"},
-		inventory: inventoryReader{qemu: proxmox.InstalledPackage{Name: qemuPackage}, qemuServer: proxmox.InstalledPackage{Name: "qemu-server"}},
+		inventory: inventoryReader{packages: map[string]*proxmox.InstalledPackage{}},
 	}
 }
 

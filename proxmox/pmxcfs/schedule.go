@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 // ReadSchedule reads the jobs below the root directory of a node. Any of their files may be missing.
@@ -22,7 +23,7 @@ func ReadSchedule(root fs.FS) (s proxmox.Schedule, err error) {
 		return string(text)
 	}
 
-	defaults, ok := parseSettings(read("etc/vzdump.conf"))
+	defaults, ok := parseSettings(read(vzdumpConf))
 	if !ok {
 		err = errors.New("/etc/vzdump.conf has a carriage return within a line")
 	}
@@ -34,10 +35,16 @@ func ReadSchedule(root fs.FS) (s proxmox.Schedule, err error) {
 			continue
 		}
 
-		s.Jobs = append(s.Jobs, proxmox.ScheduledJob{
+		backup := proxmox.ScheduledJob{
 			Load: proxmox.Backup, ID: job.ID, Storage: cmp.Or(job.Keys["storage"], defaults["storage"], "local"),
 			Limit: limitOf(cmp.Or(job.Keys["bwlimit"], defaults["bwlimit"]), 1), Own: job.Keys["bwlimit"] != "",
-		})
+			Node: job.Keys["node"],
+		}
+		if text := job.Keys["fleecing"]; text != "" {
+			backup.Fleecing = proxmox.TriOf(fleecingIsOn(text))
+		}
+		backup.Listed, backup.Guests = selection(root, job)
+		s.Jobs = append(s.Jobs, backup)
 	}
 
 	for _, job := range parseSections(read(pveDir + "/replication.cfg")) {
@@ -47,6 +54,46 @@ func ReadSchedule(root fs.FS) (s proxmox.Schedule, err error) {
 	}
 
 	return s, err
+}
+
+// vzdumpConf has the defaults for the backups of one node.
+const vzdumpConf = "etc/vzdump.conf"
+
+// readBackupDefaults returns nil if the node's vzdump.conf exists, but cannot be read.
+func readBackupDefaults(host fs.FS) *placement.BackupDefaults {
+	text, err := fs.ReadFile(host, vzdumpConf)
+	settings, ok := parseSettings(string(text))
+	if !ok || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+
+	return &placement.BackupDefaults{Limit: limitOf(settings["bwlimit"], 1), Fleecing: fleecingIsOn(settings["fleecing"])}
+}
+
+// fleecingIsOn parses a value such as "enabled=1,storage=local-lvm".
+func fleecingIsOn(text string) bool { return isOn(properties(text, "enabled")["enabled"]) }
+
+// selection returns the guests of a backup job, as ScheduledJob has them. A pool that cannot be read may have any guest.
+func selection(root fs.FS, job section) (listed bool, guests []int) {
+	list := job.Keys["exclude"]
+
+	switch {
+	case job.Keys["pool"] != "":
+		// user.cfg has lines such as "pool:name:comment:100,101:storages:" (PVE/AccessControl.pm parse_user_config).
+		for line := range strings.Lines(textOf(root, pveDir+"/user.cfg")) {
+			if fields := strings.Split(line, ":"); len(fields) > 3 && fields[0] == "pool" && fields[1] == job.Keys["pool"] {
+				listed, list = true, fields[3]
+			}
+		}
+	case job.Keys["vmid"] != "":
+		listed, list = true, job.Keys["vmid"]
+	}
+
+	for _, number := range splitList(list) {
+		guests = append(guests, int(wholeNumber(number, 31)))
+	}
+
+	return listed, guests
 }
 
 // limitOf parses a rate whose unit has some KiB/s. It returns 0 if the text is no limit.
@@ -75,6 +122,10 @@ func parseBackupCron(text string) (jobs []section) {
 			if key, option := strings.CutPrefix(word, "--"); option {
 				job.Keys[key] = words[k+1]
 			}
+		}
+		if operands := words[command+1:]; len(operands) > 0 { // The numbers of the guests come before the options.
+			end := slices.IndexFunc(append(operands, "--"), func(word string) bool { return strings.HasPrefix(word, "--") })
+			job.Keys["vmid"] = strings.Join(operands[:end], ",")
 		}
 		jobs = append(jobs, job)
 	}

@@ -1,6 +1,8 @@
 package pmxcfs
 
 import (
+	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -17,6 +19,7 @@ var scheduleFiles = map[string]string{
 	pveDir + "/vzdump.cron": "# cluster wide vzdump cron schedule\nPATH=\"/usr/sbin:/usr/bin\"\n" +
 		"0 21 * * 6           root vzdump 100 101 --bwlimit 700 --storage pbs\n" +
 		"0 22 * * 6           root #vzdump --all 1 --storage pbs\n",
+	pveDir + "/user.cfg":        "pool:web::101::\n",
 	pveDir + "/replication.cfg": "local: 100-0\n\ttarget n2\n\nlocal: 101-0\n\ttarget n2\n\trate 2\n\nlocal: 102-0\n\ttarget n2\n\tdisable\n",
 }
 
@@ -24,12 +27,12 @@ func TestReadSchedule(t *testing.T) {
 	want := []proxmox.ScheduledJob{
 		{Load: proxmox.Backup, ID: "nightly", Storage: "pbs", Limit: 5000},
 		{Load: proxmox.Backup, ID: "free", Storage: "nas", Own: true},
-		{Load: proxmox.Backup, ID: "vzdump.cron:3", Storage: "pbs", Limit: 700, Own: true},
+		{Load: proxmox.Backup, ID: "vzdump.cron:3", Storage: "pbs", Limit: 700, Own: true, Listed: true, Guests: []int{100, 101}},
 		{Load: proxmox.Replication, ID: "100-0"},
 		{Load: proxmox.Replication, ID: "101-0", Limit: 1953, Own: true},
 	}
 
-	if got, err := ReadSchedule(put(fstest.MapFS{}, scheduleFiles)); err != nil || got.BackupLimit != 5000 || !slices.Equal(got.Jobs, want) {
+	if got, err := ReadSchedule(put(fstest.MapFS{}, scheduleFiles)); err != nil || got.BackupLimit != 5000 || !reflect.DeepEqual(got.Jobs, want) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	if got, err := ReadSchedule(fstest.MapFS{}); err != nil || len(got.Jobs) > 0 {
@@ -37,6 +40,34 @@ func TestReadSchedule(t *testing.T) {
 	}
 	if _, err := ReadSchedule(put(fstest.MapFS{}, map[string]string{pveDir + "/jobs.cfg/x": ""})); err == nil {
 		t.Error("a file that cannot be read counts as one without jobs")
+	}
+}
+
+func TestBackupCovers(t *testing.T) {
+	guests := []proxmox.Guest{{ID: 100, Node: "n1"}, {ID: 101, Node: "n1"}, {ID: 200, Node: "n2"}}
+
+	for keys, want := range map[string]string{
+		"all 1": "[100 101 200] unknown", "all 1\n\texclude 101,200": "[100] unknown", "all 1\n\tnode n2": "[200] unknown",
+		"pool web": "[101] unknown", "pool empty": "[] unknown", "pool unread": "[100 101 200] unknown",
+		"vmid 100,200\n\tfleecing enabled=1,storage=thin": "[100 200] yes", "vmid 100\n\tfleecing 0": "[100] no",
+	} {
+		s, err := ReadSchedule(put(fstest.MapFS{}, map[string]string{
+			pveDir + "/jobs.cfg": "vzdump: nightly\n\t" + keys,
+			pveDir + "/user.cfg": "user:web@pve:1:0::::::\npool:web:a comment:101:nas:\npool:empty::::\n",
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var covered []int
+		for _, g := range guests {
+			if s.Jobs[0].Covers(&g) {
+				covered = append(covered, g.ID)
+			}
+		}
+		if got := fmt.Sprint(covered, s.Jobs[0].Fleecing); got != want {
+			t.Errorf("%q: %s, want %s", keys, got, want)
+		}
 	}
 }
 

@@ -30,8 +30,8 @@ type storage struct {
 }
 
 // serverKeys name the servers of a storage: of NFS, CIFS and PBS; the second one of GlusterFS; of the three plug-ins for
-// iSCSI; and the monitors of an external Ceph.
-var serverKeys = []string{"server", "server2", "portal", "monhost"}
+// iSCSI; of NVMe over Fabrics; and the monitors of an external Ceph.
+var serverKeys = []string{"server", "server2", "portal", "portals", "monhost"}
 
 func parseStorage(s section) storage {
 	found := storage{kind: s.Kind, shared: isOn(s.Keys["shared"]) || slices.Contains(sharedKinds, s.Kind)}
@@ -72,7 +72,7 @@ func parseStorage(s section) storage {
 }
 
 // sharedKinds are shared without saying so (PVE/Storage/Plugin.pm SHARED_STORAGE).
-var sharedKinds = []string{"iscsi", "nfs", "cifs", "rbd", "cephfs", "iscsidirect", "glusterfs", "zfs", "drbd", "pbs"}
+var sharedKinds = []string{"iscsi", "nfs", "cifs", "rbd", "cephfs", "iscsidirect", "glusterfs", "zfs", "drbd", "pbs", "nvmeof"}
 
 // defined reports whether storage.cfg has the storage.
 func (s storage) defined() bool { return s.kind != "" }
@@ -86,17 +86,18 @@ func (s storage) foreign() bool {
 	return !s.shared && !slices.Contains(copiedKinds, s.kind)
 }
 
-// refuses reports whether storage.cfg forbids a guest's volume on the storage.
+// refuses reports whether storage.cfg forbids a guest's volume on the storage. The contents vm-vol and ct-vol are
+// narrower forms of images and rootdir (PVE/Storage/Common.pm content_allows).
 func (s storage) refuses(kind proxmox.GuestKind, v volume) bool {
-	content := "images"
+	allowing := []string{"images", "vm-vol"}
 	switch {
 	case kind == proxmox.Container:
-		content = "rootdir"
+		allowing = []string{"rootdir", "ct-vol"}
 	case strings.HasPrefix(v.name, "iso/"):
-		content = "iso"
+		allowing = []string{"iso"}
 	}
 
-	return s.content != nil && !slices.Contains(s.content, content)
+	return s.content != nil && !slices.ContainsFunc(allowing, func(content string) bool { return slices.Contains(s.content, content) })
 }
 
 // sharedStorages returns the shared storages, ascending by name.

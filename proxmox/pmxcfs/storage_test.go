@@ -25,11 +25,14 @@ rbd: far
 
 rbd: own
 
+nvmeof: fabric
+	portals 10.0.0.3:4421,[fd00::7]
+
 lvmthin: thin
 `})
 
 	got := New(host).readPVE(time.Now()).Placement.Storages
-	want := "[{far rbd [10.0.0.1 10.0.0.2 mon.example]} {nas nfs [fd00::5]} {own rbd []} {san iscsi [fd00::6]} {vg lvm [fd00::6]}]"
+	want := "[{fabric nvmeof [10.0.0.3 fd00::7]} {far rbd [10.0.0.1 10.0.0.2 mon.example]} {nas nfs [fd00::5]} {own rbd []} {san iscsi [fd00::6]} {vg lvm [fd00::6]}]"
 	var rows []string
 	for _, s := range got {
 		rows = append(rows, fmt.Sprintf("{%s %s %v}", s.Name, s.Kind, s.Servers))
