@@ -14,6 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
+	"github.com/quorumwatch/quorumwatch/proxmox/placement"
 )
 
 var now = time.Date(2026, 12, 17, 16, 30, 0, 0, time.UTC)
@@ -132,6 +133,20 @@ func TestSettings(t *testing.T) {
 	n.Root = fstest.MapFS{"var/lib/pve-cluster/config.db": {}}
 	if got := n.settings().Origin; got != migrate.Unread {
 		t.Errorf("on a node whose files the agent does not read: %s", got)
+	}
+}
+
+func TestBackupGuests(t *testing.T) {
+	n := newNode(files{}, now, now)
+	n.Root = fstest.MapFS{"etc/pve/jobs.cfg": {Data: []byte("vzdump: nightly\n\tall 1\n\texclude 102\n\tstorage backup\n")}}
+	n.Proxmox.Origins[proxmox.PartGuests] = proxmox.Origin{Source: proxmox.FromFiles, At: now}
+	n.Proxmox.Placement = &proxmox.Placement{Storages: []placement.SharedStorage{{Name: "backup", Kind: "pbs"}}}
+	n.Proxmox.Guests = []proxmox.Guest{
+		{ID: 100, Kind: proxmox.VM, Node: "a1"}, {ID: 101, Kind: proxmox.Container, Node: "a2"}, {ID: 102, Kind: proxmox.Container, Node: "b1"},
+	}
+
+	if j := n.schedule(t.Context(), nil).Jobs[0]; !j.PBS || fmt.Sprint(j.WithVMs, j.WithContainers) != "[a1] [a2]" {
+		t.Errorf("got %+v", j)
 	}
 }
 

@@ -38,6 +38,8 @@ func (n Node) schedule(ctx context.Context, host *netdev.Snapshot) *migrate.Sche
 			if k < 0 {
 				continue
 			}
+			found.Fleecing, found.PBS, found.Node = job.Fleecing, storages[k].Kind == "pbs", job.Node
+			found.WithVMs, found.WithContainers = n.nodesWith(&job, proxmox.VM), n.nodesWith(&job, proxmox.Container)
 			if servers := storages[k].Servers; len(servers) > 0 {
 				found.Via = toward(host, netip.Addr{}, lookUp(ctx, servers[0]))
 			}
@@ -47,4 +49,16 @@ func (n Node) schedule(ctx context.Context, host *netdev.Snapshot) *migrate.Sche
 	}
 
 	return s
+}
+
+// nodesWith returns the nodes on which a backup job covers a guest of some kind.
+func (n Node) nodesWith(job *proxmox.ScheduledJob, kind proxmox.GuestKind) (nodes []string) {
+	for i := range n.Proxmox.Guests {
+		if g := &n.Proxmox.Guests[i]; g.Kind == kind && !slices.Contains(nodes, g.Node) && job.Covers(g) {
+			nodes = append(nodes, g.Node)
+		}
+	}
+	slices.Sort(nodes)
+
+	return nodes
 }

@@ -30,17 +30,30 @@ func Find(r *checker.Report, f *migrate.Facts) (limits []whatif.JobLimit, unknow
 	}
 
 	c := cluster{r, f, *cmp.Or(f.Schedule, &migrate.Schedule{})}
-	for _, load := range []proxmox.Load{proxmox.Backup, proxmox.Replication, proxmox.Migration} {
-		if i := c.lastFilledBy(load); i != nil {
-			limits = append(limits, c.measured(i))
-		} else if jobs := slices.DeleteFunc(c.jobsAbove(load, 0), c.leavesALink); len(jobs) > 0 {
-			limits = append(limits, unmeasured(load, jobs))
-		}
+	if i := c.lastFilledBy(proxmox.Backup); i != nil {
+		l := c.measured(i)
+		unknown = append(unknown, c.limitBackups(&l)...)
+		limits = append(limits, l)
+	} else {
+		needed, open := c.unmeasuredBackups()
+		limits, unknown = needed, append(unknown, open...)
 	}
 
-	noRoute := func(j migrate.Scheduled) bool { return j.Via.Name == "" }
-	if slices.ContainsFunc(c.jobsAbove(proxmox.Backup, 0), noRoute) {
-		unknown = append(unknown, "a backup has no limit, and the way to its storage is unknown")
+	if i := c.lastFilledBy(proxmox.Replication); i != nil {
+		limits = append(limits, c.limitReplications(c.measured(i)))
+	} else if jobs := slices.DeleteFunc(c.replicationsAbove(0), c.leavesALink); len(jobs) > 0 {
+		limits = append(limits, whatif.JobLimit{
+			Load: proxmox.Replication, Jobs: idsOf(jobs), Text: lacksLimit(proxmox.Replication, jobs, ""),
+			Step: "set `pvesr update JOB --rate MB/s`: " + fairShare,
+		})
+	}
+
+	// Migrations that have not filled a line have a finding of lint.
+	if i := c.lastFilledBy(proxmox.Migration); i != nil {
+		l := c.measured(i)
+		l.Set = !exceeds(f.Settings.Limit, migrate.Rate(l.Limit))
+		l.Step = fmt.Sprintf("set `migration=%d` in the line `bwlimit` of /etc/pve/datacenter.cfg", l.Limit)
+		limits = append(limits, l)
 	}
 
 	return limits, unknown
@@ -66,9 +79,14 @@ func (c cluster) lastFilledBy(load proxmox.Load) (last *checker.Incident) {
 // exceeds reports whether a limit, which is 0 if there is none, allows more than a rate. With a rate of 0, any limit will do.
 func exceeds(limit, rate migrate.Rate) bool { return limit == 0 || rate > 0 && limit > rate }
 
-// jobsAbove returns the scheduled jobs of a kind whose limits exceed a rate.
-func (c cluster) jobsAbove(load proxmox.Load, rate migrate.Rate) []migrate.Scheduled {
-	return slices.DeleteFunc(slices.Clone(c.schedule.Jobs), func(j migrate.Scheduled) bool { return j.Load != load || !exceeds(j.Limit, rate) })
+// jobs returns the scheduled jobs of a kind.
+func (c cluster) jobs(load proxmox.Load) []migrate.Scheduled {
+	return slices.DeleteFunc(slices.Clone(c.schedule.Jobs), func(j migrate.Scheduled) bool { return j.Load != load })
+}
+
+// replicationsAbove returns the replication jobs whose limits exceed a rate.
+func (c cluster) replicationsAbove(rate migrate.Rate) []migrate.Scheduled {
+	return slices.DeleteFunc(c.jobs(proxmox.Replication), func(j migrate.Scheduled) bool { return !exceeds(j.Limit, rate) })
 }
 
 // leavesALink reports whether each peer has a link that is not known to share a port with a job.
@@ -111,7 +129,7 @@ func (c cluster) atOnce(i *checker.Incident) (jobs int) {
 	return max(jobs, 1)
 }
 
-// measured returns the limit for the kind of job that has filled the line of an incident.
+// measured returns the limit for the kind of job that has filled the line of an incident, without its step.
 func (c cluster) measured(i *checker.Incident) whatif.JobLimit {
 	load, carried, atOnce := i.Queue.Traffic.Load, migrate.Rate(i.Queue.Traffic.Rate), c.atOnce(i)
 
@@ -120,8 +138,7 @@ func (c cluster) measured(i *checker.Incident) whatif.JobLimit {
 		limit = max(limit, megabyte)
 	}
 
-	jobs := c.jobsAbove(load, limit)
-	l := whatif.JobLimit{Load: load, Jobs: idsOf(jobs), Limit: int64(limit), Filled: i.Warned}
+	l := whatif.JobLimit{Load: load, Limit: int64(limit), Filled: i.Warned}
 
 	l.Text = fmt.Sprintf("a %s filled %s at %s UTC, with %s. Limit each %s to %s",
 		load, checker.QueuePlace(i.Queue, i.Fault.Where), i.Since.UTC().Format("2006-01-02 15:04"), carried, load, limit)
@@ -129,22 +146,18 @@ func (c cluster) measured(i *checker.Incident) whatif.JobLimit {
 		l.Text += fmt.Sprintf(", because %d may run at once", atOnce)
 	}
 
-	switch load {
-	case proxmox.Backup:
-		l.Set = c.facts.Schedule != nil && len(jobs) == 0 && (c.hasJobs(load) || !exceeds(c.schedule.BackupLimit, limit))
-		l.Step = fmt.Sprintf("on every node, put `bwlimit: %d` into /etc/vzdump.conf", int64(limit))
-		if own := slices.DeleteFunc(jobs, func(j migrate.Scheduled) bool { return !j.Own }); len(own) > 0 {
-			l.Step += ". Set it in " + named(load, own) + " too, whose own limit comes first: Datacenter, Backup, Edit, Advanced"
-		}
-	case proxmox.Replication:
-		l.Set = c.facts.Schedule != nil && len(jobs) == 0
-		l.Step = fmt.Sprintf("give each job `--rate %d`, which is in MB/s", int64(limit/megabyte))
-		if len(jobs) > 0 {
-			l.Command = fmt.Sprintf("for job in %s; do pvesr update $job --rate %d; done", shellWords(l.Jobs), int64(limit/megabyte))
-		}
-	default:
-		l.Set = !exceeds(c.facts.Settings.Limit, limit)
-		l.Step = fmt.Sprintf("set `migration=%d` in the line `bwlimit` of /etc/pve/datacenter.cfg", int64(limit))
+	return l
+}
+
+// limitReplications completes the limit for replications after one has filled a line.
+func (c cluster) limitReplications(l whatif.JobLimit) whatif.JobLimit {
+	l.Jobs = idsOf(c.replicationsAbove(migrate.Rate(l.Limit)))
+	l.Set = c.facts.Schedule != nil && len(l.Jobs) == 0
+
+	rate := l.Limit / int64(megabyte)
+	l.Step = fmt.Sprintf("give each job `--rate %d`, which is in MB/s", rate)
+	if len(l.Jobs) > 0 {
+		l.Command = fmt.Sprintf("for job in %s; do pvesr update $job --rate %d; done", shellWords(l.Jobs), rate)
 	}
 
 	return l
@@ -162,22 +175,12 @@ func roundDown(r migrate.Rate) migrate.Rate {
 	return roundDown(r/10) * 10
 }
 
-func (c cluster) hasJobs(load proxmox.Load) bool {
-	return slices.ContainsFunc(c.schedule.Jobs, func(j migrate.Scheduled) bool { return j.Load == load })
-}
+// fairShare says how to choose a limit while the capacity of the line is unknown.
+const fairShare = "two thirds of the slowest line on the way, divided by the nodes that share it"
 
-// unmeasured returns the advice for jobs without a limit, which can fill all links. Migrations have a finding of lint.
-func unmeasured(load proxmox.Load, jobs []migrate.Scheduled) whatif.JobLimit {
-	where := "`bwlimit` in /etc/vzdump.conf on every node, or in the job"
-	if load == proxmox.Replication {
-		where = "`pvesr update JOB --rate MB/s`"
-	}
-
-	return whatif.JobLimit{
-		Load: load, Jobs: idsOf(jobs),
-		Text: fmt.Sprintf("%s %s no limit, and can fill the port of every link", named(load, jobs), format.Plural(len(jobs), "has", "have")),
-		Step: "set " + where + ": two thirds of the slowest line on the way, divided by the nodes that share it",
-	}
+// lacksLimit says that some jobs can fill all links. where is empty, or begins with a space.
+func lacksLimit(load proxmox.Load, jobs []migrate.Scheduled, where string) string {
+	return fmt.Sprintf("%s %s no limit%s, and can fill the port of every link", named(load, jobs), format.Plural(len(jobs), "has", "have"), where)
 }
 
 // named returns "the backup job nightly", or "12 replication jobs".

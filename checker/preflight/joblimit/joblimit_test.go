@@ -62,7 +62,7 @@ func TestUnknownIsSaid(t *testing.T) {
 // TestLimitIsFollowed sets the figure of each step. All jobs that can run at once then fit on the line, and nothing is left to do.
 func TestLimitIsFollowed(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	figure := regexp.MustCompile(`(?:bwlimit: |--rate |migration=)(\d+)`)
+	figure := regexp.MustCompile(`(?:nightly to |--rate |migration=)(\d+)`)
 
 	for range 2000 {
 		load := []proxmox.Load{proxmox.Backup, proxmox.Replication, proxmox.Migration}[rng.IntN(3)]
@@ -74,7 +74,7 @@ func TestLimitIsFollowed(t *testing.T) {
 		}
 		r.Past = []checker.Incident{{Warned: time.Now(), Queue: incident.Queue{Traffic: incident.Traffic{Load: load, Node: 1, Rate: float64(line)}}}}
 
-		f := factsWith([]string{"eno1", "eno2"}, migrate.Scheduled{Load: load, ID: "job", Via: port("eno1")})
+		f := factsWith([]string{"eno1", "eno2"}, migrate.Scheduled{Load: load, ID: "nightly", Via: port("eno1")})
 		limits, _ := Find(r, f)
 		if len(limits) != 1 || limits[0].Set {
 			t.Fatalf("%+v", limits)

@@ -54,8 +54,17 @@ type Schedule struct {
 type Scheduled struct {
 	Load  proxmox.Load `json:"load"`
 	ID    string       `json:"id"`
-	Limit Rate         `json:"bwlimit,omitempty"` // 0: none
+	Limit Rate         `json:"bwlimit,omitempty"` // 0: none. Without Own it is that of this node's vzdump.conf.
 	Own   bool         `json:"own,omitempty"`     // The job itself sets that limit.
+
+	// Fleecing is unknown if a backup leaves that to vzdump.conf. PBS says that it goes to a Proxmox Backup Server.
+	Fleecing proxmox.Tri `json:"fleecing,omitzero"`
+	PBS      bool        `json:"pbs,omitempty"`
+
+	// Node is the only node on which a backup runs, or "". WithVMs and WithContainers have the nodes on which it has such guests.
+	Node           string   `json:"node,omitempty"`
+	WithVMs        []string `json:"with_vms,omitempty"`
+	WithContainers []string `json:"with_containers,omitempty"`
 
 	// Via leads from this node to the storage of a backup.
 	Via Carrier `json:"via,omitzero"`
