@@ -75,6 +75,7 @@ func (c *Case) estimate(a *Answer, moves []placement.Move) {
 		}
 	}
 	if !known {
+		warnOfLowLimit(a, moves)
 		return
 	}
 
@@ -87,6 +88,24 @@ func (c *Case) estimate(a *Answer, moves []placement.Move) {
 	if lowest < slowRate {
 		a.add("time", preflight.Note, "All take %s if they are idle. At %v, a VM that writes its memory fast takes longer, or never finishes.",
 			a.timeWords(), lowest)
+	}
+}
+
+// warnOfLowLimit says how long the limit of datacenter.cfg alone makes the migrations, if it looks like a value that was
+// meant in another unit. That time holds whatever the network carries.
+func warnOfLowLimit(a *Answer, moves []placement.Move) {
+	limit := a.Network.Limit
+	if limit == 0 || limit >= MiB {
+		return
+	}
+
+	var largest int64
+	for _, m := range moves {
+		largest = max(largest, m.Sent+m.Copy)
+	}
+	if largest > 0 {
+		a.add("time", preflight.Note, "The bwlimit in datacenter.cfg is only %v, because its unit is KiB/s. The largest guest takes at least %s.",
+			limit, durationWords(format.Seconds(limit.timeFor(largest))))
 	}
 }
 

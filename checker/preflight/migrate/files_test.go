@@ -272,6 +272,17 @@ func TestFromFiles(t *testing.T) {
 	}
 }
 
+// TestLimitInAnotherUnit has a limit that was meant as 10 Gbit/s, and a way about which nothing is known.
+func TestLimitInAnotherUnit(t *testing.T) {
+	s := files{guest: usualVM, datacenter: "bwlimit: migration=10\n"}.scene(t)
+	clear(s.Ways)
+
+	const want = "is only 10 KiB/s, because its unit is KiB/s. The largest guest takes at least 58 h."
+	if a := s.between(t, "a1", "a2").Ask(); a.Verdict == preflight.Yes || !strings.Contains(textOf(t, a), want) {
+		t.Errorf("want %q:\n%s", want, textOf(t, a))
+	}
+}
+
 // TestStopWithFaultyLink: the answer forbids the migrations to the other site, and names those that remain.
 func TestStopWithFaultyLink(t *testing.T) {
 	s := newScene()
