@@ -1,59 +1,74 @@
 # Updates and reboots the nodes of a Proxmox VE cluster, one at a time: see docs/guide/reboot.md.
 # The names in the inventory must be those of corosync.conf: ansible-playbook -i hosts update.yml
+# With --check it only examines the nodes, and prints the commands that would move their guests.
+- name: Examine all nodes before the first one is changed
+  hosts: proxmox
+  any_errors_fatal: true
+  gather_facts: false
+  vars: &vars
+    preflight: quorumwatch preflight stop {{ inventory_hostname | quote }}
+    patience: ""
+    answer: "{{ asked.stdout | default('{}', true) | from_json }}"
+    # The cluster can spare the node, and each of its guests is known to arrive on another node without the shutdown of a VM.
+    ready: >-
+      {{ asked.rc == 0 and answer.stays is undefined
+         and 'unknown' not in answer.checks | map(attribute='topic')
+         and 'not-live' not in answer.guests | default([]) | map(attribute='reason', default='') }}
+    ha_status: pvesh get /cluster/ha/status/current --output-format json
+
+  tasks:
+    - &examine
+      name: Examine the node
+      check_mode: false
+      block:
+        - name: Ask whether the node can be emptied and rebooted
+          ansible.builtin.command: "{{ preflight }} --json --ignore-guests {{ patience }}"
+          register: asked
+          changed_when: false
+          failed_when: false
+
+        - name: End with the reason if it cannot
+          ansible.builtin.command: "{{ preflight }}"
+          when: not ready | bool
+          changed_when: false
+          failed_when: true
+
+        - name: Show the commands, which are also those for finishing the node by hand
+          ansible.builtin.debug:
+            msg: "{{ answer | dict2items | selectattr('key', 'in', ['commands', 'next', 'afterwards', 'returns']) | items2dict }}"
+
 - name: Update one node at a time
   hosts: proxmox
   serial: 1
   any_errors_fatal: true
   gather_facts: false
   vars:
-    node: "{{ inventory_hostname }}"
-    may_stop: quorumwatch preflight stop {{ node | quote }} --wait 15m
-    # The migrations of guests outside of HA, each as its command, its target and its options.
-    moves: "{{ answer.stdout_lines | select('match', 'On ') | join | regex_findall('((?:qm|pct) migrate [0-9]+) ([^ ]+)((?: --[a-z-]+)*)') }}"
-    next: "{{ answer.stdout_lines | select('match', 'Next:') | join }}"
-    afterwards: "{{ answer.stdout_lines | select('match', 'Afterwards:') | join }}"
-    migration: "ha-manager migrate [^ ]+ [^ ]+"
-    # A noout that somebody else has set is theirs to unset.
-    noout: '"flags": *"([^"]*,)?noout[,"]'
+    <<: *vars
+    patience: --wait 15m
 
   tasks:
-    - name: Wait until the cluster can spare this node
-      ansible.builtin.command: "{{ may_stop }} --ignore-guests"
-      register: answer
-      changed_when: false
+    - name: End a dry run here
+      ansible.builtin.meta: end_play
+      when: ansible_check_mode
 
-    - name: End before any change if a guest is not known to arrive, or the ring may not stand it
-      ansible.builtin.fail:
-        msg: "A guest cannot migrate, or that is unknown. Move or stop it yourself: {{ answer.stdout }}"
-      when: answer.stdout is search('(?m)^(Not moved|Stays):|^ +[?] +unknown |^Next:.* relocate ')
+    - *examine
 
-    - name: Move the guests outside of HA away
-      ansible.builtin.command: "{{ item[0] }} {{ item[1] }}{{ item[2] }}"
-      loop: "{{ moves }}"
+    - name: Migrate the guests outside of HA
+      ansible.builtin.shell: "{{ item.command }}"
+      loop: "{{ answer.commands | default([]) }}"
 
-    - name: Send guests of HA to their replica, or to a node that suits them
-      ansible.builtin.command: "{{ item }}"
-      loop: "{{ next | regex_findall(migration) }}"
+    # The answer has only the commands that this node needs: none for HA without HA, and no noout if that is set already.
+    - name: Set noout, and let HA move its guests
+      ansible.builtin.shell: "{{ answer.next }}"
+      when: answer.next is defined
 
-    - name: Begin the maintenance
-      ansible.builtin.command: ha-manager crm-command node-maintenance enable {{ node | quote }}
-
-    - name: Wait until HA has moved its guests
-      ansible.builtin.command: ha-manager status
-      register: ha
-      until: ha.rc == 0 and ha.stdout is not search('[(]' ~ node ~ ', (started|starting|migrate|relocate|freeze)[)]')
+    - name: Wait until the node is empty
+      ansible.builtin.command: "{{ preflight }} --json"
+      register: now
+      until: now.rc == 0 and (now.stdout | from_json).guests is undefined
       retries: 360
       delay: 5
       changed_when: false
-
-    - name: Read the flags of Ceph
-      ansible.builtin.command: { cmd: ceph osd dump --format json, removes: /etc/pve/ceph.conf }
-      register: osd_map
-      changed_when: false
-
-    - name: Keep Ceph from moving data
-      ansible.builtin.command: { cmd: ceph osd set noout, removes: /etc/pve/ceph.conf }
-      when: osd_map.stdout is not search(noout)
 
     - name: Update the packages
       ansible.builtin.apt:
@@ -61,7 +76,7 @@
         upgrade: dist
 
     - name: Ask again
-      ansible.builtin.command: "{{ may_stop }}"
+      ansible.builtin.command: "{{ preflight }} {{ patience }}"
       changed_when: false
 
     - name: Reboot
@@ -69,56 +84,43 @@
         reboot_timeout: 1800
 
     - name: Wait until the node has joined the cluster again, where it may have started a guest that was off
-      ansible.builtin.command: "{{ may_stop }} --ignore-guests"
+      ansible.builtin.command: "{{ preflight }} {{ patience }} --ignore-guests"
       changed_when: false
 
     - name: Wait until its /etc/pve has quorum
-      ansible.builtin.command: ha-manager status
+      ansible.builtin.command: "{{ ha_status }}"
       register: ha
-      until: ha.rc == 0 and 'quorum OK' in ha.stdout
+      until: ha.rc == 0 and 'OK' in ha.stdout | from_json | selectattr('type', 'eq', 'quorum') | map(attribute='status')
       retries: 360
       delay: 5
       changed_when: false
 
     - name: Wait until all OSDs are up
-      ansible.builtin.command: { cmd: ceph health detail, removes: /etc/pve/ceph.conf }
+      ansible.builtin.shell: if [ -e /etc/pve/ceph.conf ]; then ceph health --format json; else echo {}; fi
       register: health
-      until: health.rc == 0 and 'OSD_DOWN' not in health.stdout
+      until: health.rc == 0 and 'OSD_DOWN' not in (health.stdout | from_json).checks | default({})
       retries: 360
       delay: 5
       changed_when: false
 
-    - name: Let Ceph move data again
-      ansible.builtin.command: { cmd: ceph osd unset noout, removes: /etc/pve/ceph.conf }
-      when: osd_map.stdout is not search(noout)
+    - name: End the maintenance, and unset noout
+      ansible.builtin.shell: "{{ answer.afterwards }}"
+      when: answer.afterwards is defined
 
-    - name: End the maintenance
-      ansible.builtin.command: ha-manager crm-command node-maintenance disable {{ node | quote }}
+    - name: Bring back the guests outside of HA
+      ansible.builtin.shell: "{{ item.command }}"
+      loop: "{{ answer.returns | default([]) }}"
+      delegate_to: "{{ item.node | default(inventory_hostname) }}"
 
-    - name: Move the guests outside of HA back
-      ansible.builtin.command: "{{ item[0] }} {{ node | quote }}{{ item[2] }}"
-      loop: "{{ moves }}"
-      delegate_to: "{{ item[1] }}"
-
-    - name: Let HA end the maintenance
+    - name: Let HA begin to bring its guests back
       ansible.builtin.command: sleep 60
-      when: afterwards is search(migration)
-      changed_when: false
-
-    - name: Bring back the guests of HA that were sent away
-      ansible.builtin.command: "{{ item }}"
-      loop: "{{ afterwards | regex_findall(migration) }}"
-
-    - name: Let HA take up these requests
-      ansible.builtin.command: sleep 20
-      when: afterwards is search(migration)
+      when: answer.afterwards is defined
       changed_when: false
 
     - name: Wait until HA has moved them
-      ansible.builtin.command: ha-manager status
-      when: afterwards is search(migration)
+      ansible.builtin.command: "{{ ha_status }}"
       register: ha
-      until: ha.rc == 0 and ha.stdout is not search(', (migrate|relocate)[)]')
+      until: ha.rc == 0 and not ha.stdout | from_json | map(attribute='crm_state', default='') | intersect(['migrate', 'relocate'])
       retries: 360
       delay: 5
       changed_when: false
