@@ -7,7 +7,6 @@
   gather_facts: false
   vars: &vars
     preflight: quorumwatch preflight stop {{ inventory_hostname | quote }}
-    patience: ""
     answer: "{{ asked.stdout | default('{}', true) | from_json }}"
     # The cluster can spare the node, and each of its guests is known to arrive on another node without the shutdown of a VM.
     ready: >-
@@ -22,7 +21,7 @@
       check_mode: false
       block:
         - name: Ask whether the node can be emptied and rebooted
-          ansible.builtin.command: "{{ preflight }} --json --ignore-guests {{ patience }}"
+          ansible.builtin.command: "{{ preflight }} --json --ignore-guests {{ patience | default('') }}"
           register: asked
           changed_when: false
           failed_when: false
@@ -64,8 +63,8 @@
 
     - name: Wait until the node is empty
       ansible.builtin.command: "{{ preflight }} --json"
-      register: now
-      until: now.rc == 0 and (now.stdout | from_json).guests is undefined
+      register: latest
+      until: latest.rc == 0 and (latest.stdout | from_json).guests is undefined
       retries: 360
       delay: 5
       changed_when: false

@@ -49,6 +49,9 @@ type Answer struct {
 	// Commands migrate the guests that Next does not.
 	Commands []NodeCommand `json:"commands,omitempty"`
 
+	// Returns migrate those of them back that Afterwards does not. The way back is not examined.
+	Returns []NodeCommand `json:"returns,omitempty"`
+
 	// Stays has the guests of the stopping nodes that no command is known to move.
 	Stays []string `json:"stays,omitempty"`
 

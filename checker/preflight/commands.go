@@ -20,7 +20,8 @@ const (
 	// is started sooner is migrated away while it is still stopped, even to a node that cannot start it.
 	awaitOnline = "sleep 60"
 
-	// awaitGuests lets HA begin to move and start guests before it is disarmed, which waits for their migrations.
+	// awaitGuests lets HA begin to move and start guests: before it is disarmed, which waits for their migrations, and before
+	// their failback is turned on again.
 	awaitGuests = "sleep 60"
 )
 
@@ -81,7 +82,7 @@ func (s *State) commands(action whatif.Action, all prospects, moves []placement.
 	moved := func(id string) bool {
 		return slices.ContainsFunc(moves, func(m placement.Move) bool { return m.ID == id })
 	}
-	remedies, restarts := remediesOf(all.where(func(p placement.Prospect) bool { return !moved(p.ID) }))
+	remedies, late, restarts := remediesOf(all.where(func(p placement.Prospect) bool { return !moved(p.ID) }))
 	for _, m := range moves {
 		if m.Managed && m.With == "" { // HA brings back only the guests that maintenance has moved.
 			restarts = append(restarts, haManager("migrate", m.ID, m.Node))
@@ -91,7 +92,7 @@ func (s *State) commands(action whatif.Action, all prospects, moves []placement.
 		disable = append(disable, awaitOnline)
 	}
 
-	return inTurn(arm, remedies, enable), inTurn(disable, restarts, disarm)
+	return inTurn(arm, remedies, enable, late), inTurn(disable, restarts, disarm)
 }
 
 // withNoout adds the commands that keep Ceph from moving data while the nodes are off, if it needs them.
@@ -112,11 +113,16 @@ func (s *State) maintenanceHelps(node string) bool {
 	return !doubted && !s.isDisarmed() && !s.hasTiedGuests(node)
 }
 
-// remediesOf returns the commands that keep guests from blocking, and those that start them again.
-func remediesOf(all prospects) (remedies, restarts []string) {
+// remediesOf returns the commands that keep guests from blocking, before and after the request for maintenance, and
+// those that start them again.
+func remediesOf(all prospects) (remedies, late, restarts []string) {
 	for _, p := range all {
 		if recall := haManager("migrate", p.Remedy.Recall, p.Node); p.Remedy.Recall != "" && !slices.Contains(restarts, recall) {
 			restarts = append(restarts, recall)
+		}
+
+		if p.Remedy.Pin {
+			remedies = append(remedies, haManager("set", p.ID, "--failback", "0"))
 		}
 
 		switch p.Remedy.Action {
@@ -128,13 +134,23 @@ func remediesOf(all prospects) (remedies, restarts []string) {
 		case placement.Relocate:
 			remedies = append(remedies, haManager("relocate", p.ID, p.Remedy.To))
 		case placement.Stop:
-			remedies = append(remedies, setState(p.ID, "stopped"))
-			restarts = append(restarts, setState(p.ID, "started"))
+			if p.Remedy.Late {
+				late = append(late, setState(p.ID, "stopped"))
+			} else {
+				remedies = append(remedies, setState(p.ID, "stopped"))
+			}
+			if restarts = append(restarts, setState(p.ID, "started")); p.Remedy.Pin {
+				restarts = append(restarts, awaitGuests)
+			}
 		case placement.Release:
 			remedies = append(remedies, setState(p.ID, "ignored"))
 			restarts = append(restarts, setState(p.ID, "started"))
 		}
+
+		if p.Remedy.Pin {
+			restarts = append(restarts, haManager("set", p.ID, "--failback", "1"))
+		}
 	}
 
-	return remedies, restarts
+	return remedies, late, restarts
 }

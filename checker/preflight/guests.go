@@ -122,7 +122,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 		sentences = append(sentences, fmt.Sprintf("HA does not manage %v.", free))
 	}
 
-	troubles := troublesOf(all)
+	troubles := troublesOf(all, s.placement().Disarm)
 	sentences = append(sentences, troubles...)
 
 	if risky := all.where(func(p placement.Prospect) bool { return p.Risky }); len(risky) > 0 {
@@ -143,7 +143,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 }
 
 // troublesOf returns a sentence for each kind of guest that cannot simply leave its node.
-func troublesOf(all prospects) (sentences []string) {
+func troublesOf(all prospects, disarm placement.DisarmMode) (sentences []string) {
 	say := func(some prospects, format string, args ...any) {
 		if len(some) > 0 {
 			sentences = append(sentences, fmt.Sprintf(format, args...))
@@ -173,7 +173,11 @@ func troublesOf(all prospects) (sentences []string) {
 	say(failed, "HA does not move %v in the state error.", failed)
 
 	disarmed := alone.because(placement.Disarmed)
-	say(disarmed, "HA is disarmed, and neither moves nor shuts down %v until you run '%s'.", disarmed, proxmox.ArmHA)
+	if disarm == placement.Ignore {
+		say(disarmed, "HA is disarmed, and does not move %v until you run '%s'.", disarmed, proxmox.ArmHA)
+	} else {
+		say(disarmed, "HA is disarmed, and neither moves nor shuts down %v until you run '%s'.", disarmed, proxmox.ArmHA)
+	}
 
 	return sentences
 }

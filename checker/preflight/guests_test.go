@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,18 @@ func TestGuestWords(t *testing.T) {
 	only := func(reason placement.Reason, nodes ...string) placement.Reach {
 		return placement.Reach{Limit: reason, Nodes: nodes}
 	}
+
+	runs := func(node int, manager, ha string) change {
+		return func(c *cluster) {
+			host := *c.Offers[node].Host
+			host.Manager, host.HAManager = manager, ha
+			c.Offers[node].Host = &host
+		}
+	}
+	prefersA1 := func(c *cluster) {
+		c.Affinities = []placement.Affinity{{Guests: []string{"vm:100"}, Nodes: []placement.Rank{{Node: "a1"}}, FromRules: true}}
+	}
+	onlyB2 := with(needs{Start: only(placement.Storage, "b2"), Move: only(placement.Storage, "b2")})
 
 	migrates := func(c *cluster) { c.Policy = placement.Migrate }
 	maintained := func(c *cluster) { c.Nodes[0].Maintenance = true }
@@ -64,9 +77,17 @@ func TestGuestWords(t *testing.T) {
 		{"a device, in maintenance", []change{pinned, maintained}, Conditional, Conditional, "Next: ha-manager set vm:100 --state stopped\n"},
 		{"not empty yet", []change{maintained}, Conditional, Conditional, "HA is moving vm:100"},
 		{"a mapped device", []change{with(needs{Cold: true})}, Conditional, Yes, "Next: ha-manager relocate vm:100 a2 && " + enable},
+		{"the storage of some", []change{onlyB2}, Conditional, Yes, "Next: ha-manager migrate vm:100 b2 && " + enable},
 		{
-			"the storage of some", []change{with(needs{Start: only(placement.Storage, "b2"), Move: only(placement.Storage, "b2")})},
-			Conditional, Yes, "Next: ha-manager migrate vm:100 b2 && " + enable,
+			"that, and failback", []change{onlyB2, prefersA1}, Conditional, Yes,
+			"Next: ha-manager set vm:100 --failback 0 && ha-manager migrate vm:100 b2 && " + enable +
+				"\nAfterwards: ha-manager crm-command node-maintenance disable a1 && sleep 60 && ha-manager set vm:100 --failback 1\n",
+		},
+		{
+			"updated before the others", []change{
+				func(c *cluster) { c.Demands[0].Identity = true }, runs(0, "9.3.1", ""), runs(1, "9.2.20", ""), runs(2, "9.2.20", ""), runs(3, "9.2.20", ""),
+			},
+			Conditional, Yes, "First, and then ask again: update the packages of a2, so that it can take vm:100.",
 		},
 		{"one replica", []change{migrates, with(needs{Start: only(placement.Disk, "a2")})}, Yes, Yes, "a node on which vm:100 cannot start"},
 		{
@@ -85,6 +106,7 @@ func TestGuestWords(t *testing.T) {
 		{"in error", []change{in(placement.Failed)}, Conditional, Yes, "does not move vm:100 in the state error"},
 		{"disarmed and frozen", []change{in(placement.Frozen), disarm(placement.Freeze)}, Conditional, Yes, "neither moves nor shuts down vm:100"},
 		{"disarmed and ignored", []change{disarm(placement.Ignore)}, Conditional, Conditional, "Next: " + proxmox.ArmHA + " && " + enable},
+		{"an LRM that stops all the same", []change{disarm(placement.Ignore), runs(0, "9.3.1", "5.2.3")}, Conditional, Yes, "A reboot now would stop vm:100."},
 		{"and afterwards", []change{disarm(placement.Ignore)}, Conditional, Conditional, "disable a1 && sleep 60 && ha-manager crm-command disarm-ha ignore\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -114,6 +136,17 @@ func TestGuestWords(t *testing.T) {
 				t.Errorf("want %v if guests are ignored, got:\n%s", test.ignoring, text)
 			}
 		})
+	}
+}
+
+func TestReturns(t *testing.T) {
+	got := returnCommands([]placement.Move{
+		{ID: "vm:100", Node: "a1", To: "a2", LocalDisks: true}, {ID: "vm:101", Node: "a1", To: "a2", Managed: true}, {ID: "ct:102", Node: "a1", To: "b1"},
+	})
+
+	want := []NodeCommand{{"a2", "qm migrate 100 a1 --online --with-local-disks"}, {"b1", "pct migrate 102 a1 --restart"}}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
 	}
 }
 

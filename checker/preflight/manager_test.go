@@ -28,6 +28,10 @@ type recorded struct {
 	Nodes, Offline, Stop, Stopped []string
 	Files                         map[string]string
 
+	// HA is the version of pve-ha-manager, and Versions has that of pve-manager on each node.
+	HA       string
+	Versions map[string]string
+
 	Reboot, Maintenance, Fence, Advice, Whole trial
 }
 
@@ -37,17 +41,20 @@ type trial struct {
 	Next, Afterwards string
 	Steps            []string
 
+	// Refused is the error of the first command that ha-manager refused.
+	Refused string
+
 	Ended, Fenced bool
 
 	// Fates has "live", "restart", "stays" or "down" for each guest of the stopping nodes.
 	Fates map[string]string
 
-	// Moved has the guests that ended on another node, and Down those that ran before, and not at the end.
+	// Moved has the guests that were on another node at the power-off, and Down those that ran before, and not at the end.
 	Moved, Down []string
 }
 
 func readRecording(t *testing.T) (all []recorded) {
-	file, err := os.Open("testdata/ha-manager-5.2.0.jsonl.gz")
+	file, err := os.Open("testdata/ha-manager-5.2.8.jsonl.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +115,7 @@ func (c *recorded) host(t testing.TB) fstest.MapFS {
 	put(".rrd", status)
 	putJSON(".vmlist", object{"ids": ids})
 	putJSON(".members", object{"nodename": c.Stop[0], "cluster": object{"name": "c", "quorate": 1}, "nodelist": nodes})
-	host["var/lib/dpkg/status"] = &fstest.MapFile{Data: []byte("Package: pve-ha-manager\nVersion: 5.2.0\n")}
+	host["var/lib/dpkg/status"] = &fstest.MapFile{Data: []byte("Package: pve-ha-manager\nVersion: " + c.HA + "\n")}
 
 	return host
 }
@@ -139,7 +146,16 @@ func (c *recorded) stateOf(t testing.TB, pve *proxmox.Snapshot) *State {
 		}
 	}
 
-	text, err := json.Marshal(pve.Placement)
+	joined := pve.Placement
+	if joined != nil {
+		inventories := map[string]*proxmox.Inventory{}
+		for name, version := range c.Versions {
+			inventories[name] = &proxmox.Inventory{Host: placement.Host{Manager: version, HAManager: c.HA}}
+		}
+		joined = proxmox.WithInventories(joined, inventories)
+	}
+
+	text, err := json.Marshal(joined)
 	if err == nil {
 		err = json.Unmarshal(text, &r.HA.Placement)
 	}
@@ -198,23 +214,13 @@ func TestRecordedManager(t *testing.T) {
 			c.compareGuests(t, a, tallies)
 			c.compareFence(t, &pve, tallies["fence"])
 
-			// The recording lacks the visits of VMs to their replicas, which no shutdown needs.
-			for i, p := range a.Guests {
-				if p.Remedy.Action == placement.Visit {
-					c.compareVisit(t, p)
-					a.Guests[i].Remedy = placement.Remedy{}
-				}
-			}
-			action, _, _ := s.Action(stop(c.Stop...)) // The question has been answered.
-			a.Next, a.Afterwards = s.commands(action, a.Guests, nil)
-
 			if a.Next != "" || !c.Reboot.Ended {
 				followed++
 				c.compareAdvice(t, a)
 			}
 
 			whole, _ := answer(t, s, stop(c.Nodes...))
-			c.compareWhole(t, whole)
+			c.compareWhole(t, whole, pve.Placement.Together)
 		})
 	}
 
@@ -283,26 +289,27 @@ func (c *recorded) compareFence(t *testing.T, pve *proxmox.Snapshot, n tally) {
 
 // compareAdvice checks that the proposed commands are those that were carried out, and that they did their work.
 func (c *recorded) compareAdvice(t *testing.T, a *Answer) {
-	// An HA that was armed for the reboot is disarmed at the end. The recorded trial ends before that.
-	afterwards := c.Advice.Afterwards
-	if strings.HasPrefix(a.Next, proxmox.ArmHA) {
-		afterwards += " && sleep 60 && " + proxmox.DisarmHA(c.disarmMode(t))
-	}
-
-	if a.Next == "" || a.Next != c.Advice.Next || a.Afterwards != afterwards {
+	if a.Next == "" || a.Next != c.Advice.Next || a.Afterwards != c.Advice.Afterwards {
 		t.Errorf("untried commands: %q and %q", a.Next, a.Afterwards)
 		return
 	}
 
+	if c.Advice.Refused != "" {
+		t.Errorf("HA refused %s", c.Advice.Refused)
+	}
 	if !c.Advice.Ended || len(c.Advice.Down) > 0 {
 		t.Errorf("after %s the shutdown ended: %v; still down after %s: %v", a.Next, c.Advice.Ended, a.Afterwards, c.Advice.Down)
 	}
 
 	for _, p := range a.Guests {
+		if p.Remedy.Action == placement.Visit {
+			c.compareVisit(t, p)
+		}
+
 		switch {
 		case p.Maintenance.Moves():
 			tally{}.compare(t, a.Next, p.ID, p.Maintenance, c.Advice)
-		case p.Remedy.Action == placement.Send:
+		case p.Remedy.Action == placement.Send, p.Remedy.Action == placement.Visit && strings.HasPrefix(p.ID, "vm:"):
 			tally{}.compare(t, a.Next, p.ID, placement.Live, c.Advice)
 		case p.Remedy.Action == placement.Relocate:
 			tally{}.compare(t, a.Next, p.ID, placement.Restart, c.Advice)
@@ -331,41 +338,43 @@ func (c *recorded) disarmMode(t *testing.T) placement.DisarmMode {
 }
 
 // compareWhole does the same for the steps that shut down the whole cluster.
-func (c *recorded) compareWhole(t *testing.T, a *Answer) {
+func (c *recorded) compareWhole(t *testing.T, a *Answer, together [][]string) {
 	if a.Verdict != No || len(a.Steps) == 0 {
 		t.Fatalf("all nodes: %v, with the steps %v", a.Verdict, a.Steps)
 	}
 
-	// The simulator's nodes are members as soon as they are on. The guests that were taken out of HA stay out.
 	var commands []string
-	released := ""
 	for _, step := range a.Steps {
-		switch {
-		case strings.HasSuffix(step.Command, "--state started"):
-			released = step.Command
-		case step.Command != "pvecm status":
-			commands = append(commands, step.Command)
-		}
+		commands = append(commands, step.Command)
 	}
-
-	// A disarmed HA is left so. The recorded trial has only the steps before that.
-	if mode := c.disarmMode(t); mode != "" {
-		if last := commands[len(commands)-1]; last != proxmox.DisarmHA(mode) {
-			t.Errorf("HA was disarmed, and the last step is %q", last)
-		}
-		commands = commands[:len(commands)-1]
-	}
-
 	if !slices.Equal(commands, c.Whole.Steps) {
 		t.Errorf("untried steps: %q", strings.Join(commands, "; "))
 		return
 	}
-	if len(commands) == 1 {
-		return // The answer was to arm HA and to ask again.
+
+	if commands[0] == proxmox.ArmHA { // The answer was to arm HA and to ask again.
+		if last := commands[len(commands)-1]; last != proxmox.DisarmHA(c.disarmMode(t)) {
+			t.Errorf("HA was disarmed, and the last step is %q", last)
+		}
+		return
 	}
 
-	down := slices.DeleteFunc(slices.Clone(c.Whole.Down), func(id string) bool { return strings.Contains(released, " "+id+" ") })
-	if !c.Whole.Ended || c.Whole.Fenced || len(c.Whole.Moved) > 0 || len(down) > 0 {
+	if c.disarmMode(t) != "" && slices.Contains(commands, proxmox.ArmHA) {
+		t.Errorf("HA was disarmed, and the steps arm it: %q", commands)
+	}
+
+	// The trial leaves out the last step for the guests that were taken out of HA, which would try to move them again.
+	isReleased := func(id string) bool { return strings.Contains(commands[0], " "+id+" --state ignored") }
+	down := slices.DeleteFunc(slices.Clone(c.Whole.Down), isReleased)
+
+	// HA counts the node of a stopped guest once that is frozen, and draws the guests there that must run together with it.
+	isStopped := func(id string) bool { return slices.Contains(c.Stopped, id) }
+	moved := slices.DeleteFunc(slices.Clone(c.Whole.Moved), func(id string) bool {
+		return slices.ContainsFunc(together, func(ids []string) bool { return slices.Contains(ids, id) && slices.ContainsFunc(ids, isStopped) })
+	})
+
+	harmed := c.Whole.Fenced || len(moved) > 0 || len(down) > 0
+	if !c.Whole.Ended || c.Whole.Refused != "" || harmed {
 		t.Errorf("all nodes: %+v", c.Whole)
 	}
 }

@@ -74,6 +74,19 @@ func MigrationCommands(moves []placement.Move, limit int64) (lines []NodeCommand
 	return lines
 }
 
+// returnCommands returns the lines that bring back the guests outside of HA after some moves.
+func returnCommands(moves []placement.Move) []NodeCommand {
+	var back []placement.Move
+	for _, m := range moves {
+		if !m.Managed {
+			m.Node, m.To = m.To, m.Node
+			back = append(back, m)
+		}
+	}
+
+	return MigrationCommands(back, 0)
+}
+
 // migration returns the command for a guest outside of HA (CLI/qm.pm, CLI/pct.pm).
 func migration(m placement.Move, limit int64) string {
 	kind, number, _ := strings.Cut(m.ID, ":")

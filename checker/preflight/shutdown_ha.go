@@ -76,7 +76,9 @@ func (s *State) stepsBeforeAsking(c *placement.Cluster, nodes []string) []Step {
 
 // mustArmFirst reports whether HA is disarmed, but not as the steps leave it.
 func mustArmFirst(c *placement.Cluster, nodes []string) bool {
-	return c.Disarm != "" && (c.Disarm != placement.Ignore || len(prospects(c.Stop(nodes)).because(placement.Disarmed)) > 0)
+	holdsNode := func(p placement.Prospect) bool { return p.Reason == placement.Disarmed && p.Reboot.MayBlock() }
+
+	return c.Disarm != "" && (c.Disarm != placement.Ignore || slices.ContainsFunc(c.Stop(nodes), holdsNode))
 }
 
 // stepsWithDisarm returns the steps for an HA that has disarm-ha, or may have it. c may be nil.

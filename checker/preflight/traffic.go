@@ -1,6 +1,8 @@
 package preflight
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -135,8 +137,20 @@ func (s *State) propose(a *Answer, action whatif.Action, d departure) {
 		moves = byHand
 	}
 
-	a.First, a.Commands = d.first, MigrationCommands(moves, 0)
+	a.First, a.Commands, a.Returns = cmp.Or(all.updateFirst(), d.first), MigrationCommands(moves, 0), returnCommands(moves)
 	a.Next, a.Afterwards = s.withNoout(s.commands(action, all, moves))
+}
+
+// updateFirst returns the step for guests that stay only because the other nodes have not been updated yet, or "".
+func (all prospects) updateFirst() string {
+	waiting := all.where(func(p placement.Prospect) bool {
+		return p.Obstacle.Reason == placement.OldNode && p.Obstacle.Node != "" && !arrives(p)
+	})
+	if len(waiting) == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("update the packages of %s, so that it can take %v. It needs no reboot for that", waiting[0].Obstacle.Node, waiting)
 }
 
 // planOfSite returns the migrations with which `preflight migrate` would empty a site, so that both print the same

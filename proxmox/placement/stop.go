@@ -78,9 +78,13 @@ type Remedy struct {
 	// To is the node for Send, Visit and Relocate.
 	To string
 
-	// Pin says that the guest's failback has to be off until its node is back. HA refuses the node To otherwise, because
-	// the guest prefers a node that is still online.
+	// Pin says that the guest's failback has to be off until its node is back, because it prefers another node. HA would
+	// refuse the node To. After a Stop, it would try for ever to migrate the guest instead of starting it.
 	Pin bool
+
+	// Late says that a Stop has to follow the request for maintenance. HA would otherwise bring a guest to the node that
+	// must stay apart from this one, and that then blocks the shutdown.
+	Late bool
 
 	// Recall is a guest that must run together with this one, and moves away. It has to come back before this one starts
 	// again, or HA migrates this one to it, even if it cannot start there.
@@ -150,7 +154,7 @@ func (c *Cluster) Stop(nodes []string) []Prospect {
 	for i, g := range guests {
 		if to := all[i].Remedy.To; to != "" {
 			all[i].Targets, all[i].Gaps = []string{to}, ch.gapsOn(g, []string{to}, byMigration)
-			all[i].Remedy.Pin = g.affinity != nil && g.affinity.FromRules && !g.allowedByRules(ch.online())(to)
+			all[i].Remedy.Pin = g.pinnable() && !g.allowedByRules(ch.online())(to)
 		}
 	}
 
@@ -311,7 +315,17 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 		return Remedy{Action: Release}
 	}
 
-	return Remedy{Action: Stop}
+	later := g.preferred(slices.Concat(ch.open, stopping))
+	drawnAway := !slices.Contains(later, g.Node) && len(g.needs.Move.among(later)) == 0
+	mayStay := len(g.preferred([]string{g.Node})) > 0
+	waitsForNode := func(other *guest) bool { return other.active() && !ch.settled(other) && !slices.Contains(stopping, other.Node) }
+
+	return Remedy{Action: Stop, Pin: g.pinnable() && drawnAway && mayStay, Late: slices.ContainsFunc(g.apart, waitsForNode)}
+}
+
+// pinnable reports whether a guest has failback, and that can be turned off for it alone.
+func (g *guest) pinnable() bool {
+	return g.affinity != nil && g.affinity.FromRules && !slices.Contains(g.affinity.NoFailback, g.id)
 }
 
 // destination returns a node to which the administrator can have HA move a guest; "" if there is none.
