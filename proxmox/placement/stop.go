@@ -318,7 +318,9 @@ func (ch *choice) remedy(g *guest, stopping []string) Remedy {
 	later := g.preferred(slices.Concat(ch.open, stopping))
 	drawnAway := !slices.Contains(later, g.Node) && len(g.needs.Move.among(later)) == 0
 	mayStay := len(g.preferred([]string{g.Node})) > 0
-	waitsForNode := func(other *guest) bool { return other.active() && !ch.settled(other) && !slices.Contains(stopping, other.Node) }
+	waitsForNode := func(other *guest) bool {
+		return other.active() && !ch.settled(other) && !slices.Contains(stopping, other.Node)
+	}
 
 	return Remedy{Action: Stop, Pin: g.pinnable() && drawnAway && mayStay, Late: slices.ContainsFunc(g.apart, waitsForNode)}
 }
