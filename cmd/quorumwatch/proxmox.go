@@ -20,7 +20,7 @@ func newProxmoxTokenCommand(p *process) *cobra.Command {
 		Short: "Print the commands that create a read-only API token",
 		Long: `token prints the commands that create a role, a user and a token with which quorumwatch can read the
 state of cluster, HA and configuration, and can do nothing else. It does not run them: run them as
-root on any node.
+root on any node. Use --days if a token-policy in datacenter.cfg requires an expiration date.
 
 The nodes of the cluster need no token, because the agent reads /etc/pve there.`,
 		Example: `  quorumwatch proxmox token
@@ -29,6 +29,8 @@ The nodes of the cluster need no token, because the agent reads /etc/pve there.`
 	}
 	cmd.Flags().StringVar(&user, "user", "quorumwatch@pve", "`user` that the token belongs to, with its realm")
 	cmd.Flags().StringVar(&name, "name", "agent", "`name` of the token")
+	var days uint16
+	cmd.Flags().Uint16Var(&days, "days", 0, "let the token expire after this `number` of days (default: never)")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if !regexp.MustCompile(`^[\w.+-]+@[\w.-]+$`).MatchString(user) {
 			return usage("add the realm, such as quorumwatch@pve", "invalid user %q", user)
@@ -36,7 +38,7 @@ The nodes of the cluster need no token, because the agent reads /etc/pve there.`
 		if !regexp.MustCompile(`^[A-Za-z][\w.-]+$`).MatchString(name) {
 			return usage("use letters, digits, dots, dashes and underscores, with a letter first", "invalid token name %q", name)
 		}
-		for _, line := range api.Privileges(user, name) {
+		for _, line := range api.Privileges(user, name, days) {
 			fmt.Fprintln(p.out, line)
 		}
 		return nil

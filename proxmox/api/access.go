@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -54,12 +55,20 @@ func (a access) faults(where string) []proxmox.Fault {
 // Privileges returns the commands that create a token with read access to the state of cluster, HA and configuration, and nothing else. user is a user id
 // such as "quorumwatch@pve", name the name of the token, such as "agent". Both the user and the token get the role, because privilege separation limits a
 // token to the privileges that both have.
-func Privileges(user, name string) []string {
+//
+// The token expires after a number of days, or never if that is 0. Since Proxmox VE 9.3, a token-policy in datacenter.cfg
+// can refuse a token that never expires, or give it the maximum lifetime (assert_token_policy in PVE/AccessControl.pm).
+func Privileges(user, name string, days uint16) []string {
+	expire := "0"
+	if days > 0 { // The policy counts in seconds, so the date must not follow daylight saving time.
+		expire = fmt.Sprintf(`"$(($(date +%%s) + %d * 86400))"`, days)
+	}
+
 	return []string{
 		"pveum role add QuorumWatch --privs Sys.Audit",
 		"pveum user add " + user + " --comment 'quorumwatch reads the state of cluster and HA'",
 		"pveum acl modify / --users " + user + " --roles QuorumWatch --propagate 1",
-		"pveum user token add " + user + " " + name + " --privsep 1 --expire 0",
+		"pveum user token add " + user + " " + name + " --privsep 1 --expire " + expire,
 		"pveum acl modify / --tokens '" + user + "!" + name + "' --roles QuorumWatch --propagate 1",
 		"pveum user token permissions " + user + " " + name,
 	}

@@ -414,7 +414,7 @@ func TestConfig(t *testing.T) {
 
 // TestPrivileges checks that the commands grant Sys.Audit, and nothing else, to both the user and the token.
 func TestPrivileges(t *testing.T) {
-	text := strings.Join(Privileges("quorumwatch@pve", "agent"), "\n")
+	text := strings.Join(Privileges("quorumwatch@pve", "agent", 0), "\n")
 	if strings.Count(text, "--privs ") != 1 || !strings.Contains(text, "--privs Sys.Audit\n") || strings.Count(text, "--propagate 1") != 2 ||
 		!strings.Contains(text, "--tokens 'quorumwatch@pve!agent'") || !strings.Contains(text, "--users quorumwatch@pve ") {
 		t.Error(text)
@@ -427,7 +427,7 @@ func TestDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commands := strings.Join(Privileges("quorumwatch@pve", "agent"), "\n")
+	commands := strings.Join(Privileges("quorumwatch@pve", "agent", 0), "\n")
 	if !strings.Contains(string(text), "```\n"+commands+"\n```") {
 		t.Errorf("docs/proxmox.md has not these commands:\n%s", commands)
 	}
