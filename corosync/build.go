@@ -76,7 +76,8 @@ func ipVersion(values Map, transport string) string {
 	return v
 }
 
-// cryptoOf is totem_get_crypto of a build that allows unencrypted clusters, as all releases up to 3.1.10 do.
+// cryptoOf is totem_get_crypto of a build that allows unencrypted clusters, as all releases before 3.2 and the packages of
+// Proxmox VE do.
 func cryptoOf(values Map) (cipher, hash string) {
 	cipher, hash = "none", "none"
 	if s, _ := values.str("totem.secauth"); s == "on" {

@@ -175,6 +175,9 @@ func (p *parser) item(path, value, state string) *Problem {
 	}
 	if words := allowedValues(path); words != nil && !slices.Contains(words, value) && (state == "totem" || state == "system") {
 		hint := "use one of " + strings.Join(words, ", ")
+		if path == "totem.crypto_cipher" {
+			hint = "use one of " + strings.Join(classicCiphers, ", ")
+		}
 		if strings.Contains(value, "#") {
 			hint = "a comment needs a line of its own"
 		}

@@ -16,7 +16,8 @@ var sectionKeys = map[string]string{
 		seqno_unchanged_const:u32 heartbeat_failures_allowed:u32 max_network_delay:u32 window_size:u32 max_messages:u32
 		miss_count_const:u32 knet_pmtud_interval:u32 knet_mtu:u32 knet_compression_threshold:u32 knet_compression_level:i32
 		knet_compression_model:zlib|lz4|lz4hc|lzo2|lzma|bzip2|zstd netmtu:u32 config_version:u64 ip_version:ipv4|ipv6|ipv4-6|ipv6-4 ip_dscp
-		crypto_model:nss|openssl|gcrypt crypto_cipher:none|aes256|aes192|aes128 crypto_hash:none|md5|sha1|sha256|sha384|sha512
+		crypto_model:nss|openssl|gcrypt crypto_hash:none|md5|sha1|sha256|sha384|sha512
+		crypto_cipher:none|aes256|aes192|aes128|aes256-ctr|aes192-ctr|aes128-ctr|aes-256-ctr|aes-192-ctr|aes-128-ctr|aes-256-cbc|aes-192-cbc|aes-128-cbc
 		secauth transport link_mode cluster_name cluster_uuid keyfile key block_unlisted_ips cancel_token_hold_on_retransmit clear_node_high_bit`,
 	// In the order in which Corosync moves them to the link's own section.
 	"totem.interface": `linknumber:u8 bindnetaddr mcastaddr broadcast mcastport:u16 ttl:u8 knet_link_priority:u8

@@ -18,6 +18,9 @@ type Problem struct {
 
 	Proxmox bool // a warning that matters only with Proxmox VE: Corosync itself accepts the file
 
+	// Builds says in a clause which builds of Corosync 3 do not start with the file. It is empty if all of them do.
+	Builds string
+
 	Corosync2 bool // Corosync 3 does not start because of it, but Corosync 2 does, and the file is written for that.
 }
 

@@ -145,7 +145,7 @@ func Drift(c *Config, running Map) []Problem {
 	want := c.RuntimeAfter(step...).Values
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if have, ok := running[key]; ok && strings.HasPrefix(key, runtimePrefix) && have.Text != want[key].Text {
-			hint := "run `corosync-cfgtool -R`; some keys need a restart of Corosync"
+			hint := "run `corosync-cfgtool -R`; " + restartHint()
 			if strings.HasSuffix(key, ".knet_ping_timeout") || strings.HasSuffix(key, ".knet_ping_interval") {
 				hint = "before 3.1.10-pve1 a reload applies the knet timers of the previous reload: run `corosync-cfgtool -R` again"
 			}
@@ -164,7 +164,7 @@ func (v *validator) driftSection(prefix string, file, running Map) {
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(running)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
 		return // not read
 	}
-	const hint = "the file was changed but not loaded: run `corosync-cfgtool -R`, or restart Corosync"
+	hint := "the file was changed but not loaded: run `corosync-cfgtool -R`; " + restartHint()
 	keys := map[string]bool{}
 	for _, m := range []Map{file, running} {
 		for key := range m {

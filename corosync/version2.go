@@ -26,6 +26,21 @@ func (c *Config) ForCorosync2() bool {
 	return old
 }
 
+// HasKeysOfCorosync2 is ForCorosync2 for a file that Corosync 3 accepts. The transports udp and udpu, and their
+// bindnetaddr, then show nothing, because Corosync 3 runs with them too.
+func (c *Config) HasKeysOfCorosync2() bool {
+	_, hasTransport := c.Values["totem.transport"]
+
+	for key := range c.Values {
+		_, name := splitPath(key)
+		if strings.HasPrefix(name, "rrp_") || name == "ringnumber" || name == "bindnetaddr" && !hasTransport {
+			return c.ForCorosync2()
+		}
+	}
+
+	return false
+}
+
 // hintCorosync2 is the hint for what only Corosync 2 accepts.
 func hintCorosync2(change string) string {
 	return "right for Corosync 2: leave it while a node runs that; for Corosync 3, " + change

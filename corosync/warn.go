@@ -41,7 +41,8 @@ func (p *parser) warnOddValue(path, value string) {
 
 func (v *validator) transportWarnings() {
 	if v.Transport != "knet" {
-		v.add("totem.transport", v.Transport+" is deprecated: one link, no encryption, and newer builds of Corosync reject it", "use `transport: knet`")
+		v.add("totem.transport", v.Transport+" is deprecated: one link, no encryption, and "+refusedBy32,
+			"use `transport: knet`; that needs Corosync stopped on all nodes at once, with HA disarmed").Builds = refusedBy32
 	}
 	for _, key := range []string{"totem.block_unlisted_ips", "totem.cancel_token_hold_on_retransmit"} {
 		if s, ok := v.Values.str(key); ok && s != "yes" && s != "no" {
@@ -74,8 +75,13 @@ func (v *validator) cryptoWarnings() {
 	if s, ok := v.Values.str("totem.secauth"); ok && s != "on" && s != "off" {
 		v.add("totem.secauth", excerpt(s)+" is not on: Corosync treats it as off", "use `secauth: on`").Weight = Serious
 	}
-	if cipher, hash := cryptoOf(v.Values); cipher == "none" && hash != "none" {
-		v.add("totem.crypto_hash", "traffic is authenticated but not encrypted", "add `crypto_cipher: aes256`")
+	cipher, hash := cryptoOf(v.Values)
+	if cipher == "none" && hash != "none" {
+		v.addUnencrypted("totem.crypto_hash", "traffic is authenticated but not encrypted", "add `crypto_cipher: aes256`")
+	}
+	if !slices.Contains(classicCiphers, cipher) {
+		const newer = "only Corosync 3.2 and later, with a libknet that lists this cipher, start with this file"
+		v.add("totem.crypto_cipher", newer, "run `corosync -t` with it on every node, or use aes256").Builds = newer
 	}
 	if s, _ := v.Values.str("totem.crypto_model"); s == "gcrypt" {
 		v.add("totem.crypto_model", "few builds of libknet support gcrypt: Corosync rejects the file on the others", "use openssl or nss")
@@ -85,7 +91,34 @@ func (v *validator) cryptoWarnings() {
 		if _, ok := v.Values[key]; !ok {
 			key = "totem.crypto_cipher"
 		}
-		v.add(key, "the cluster's traffic is neither encrypted nor authenticated", "set `secauth: on` and distribute "+v.KeyFile)
+		v.addUnencrypted(key, "the cluster's traffic is neither encrypted nor authenticated", "set `secauth: on` and distribute "+v.KeyFile)
+	}
+}
+
+// classicCiphers are those that Corosync accepts before 3.2. Since then it asks libknet for its list (exec/util.c).
+var classicCiphers = []string{"none", "aes256", "aes192", "aes128"}
+
+// Corosync 3.2 runs without encryption, and so with udp or udpu, only if it was built with --enable-unencrypted.
+// The package of Proxmox VE is built that way.
+const (
+	refusedBy32   = "a default build of Corosync 3.2 does not start with this file, although the build of Proxmox VE does"
+	encryptedBy32 = "a default build of Corosync 3.2 switches encryption on, unlike the build of Proxmox VE, " +
+		"and then does not reach nodes without it"
+)
+
+// addUnencrypted adds a warning about a file without encryption, and says what Corosync 3.2 does with that file
+// (totem_get_crypto in exec/totemconfig.c).
+func (v *validator) addUnencrypted(key, reason, hint string) {
+	_, hasSecauth := v.Values["totem.secauth"]
+	switchedOff := hasSecauth || v.Values["totem.crypto_cipher"].Text == "none" || v.Values["totem.crypto_hash"].Text == "none"
+
+	switch {
+	case v.Transport != "knet": // The warning about the transport says it.
+		v.add(key, reason, hint)
+	case switchedOff:
+		v.add(key, reason+"; "+refusedBy32, hint).Builds = refusedBy32
+	default:
+		v.add(key, reason+"; "+encryptedBy32, hint)
 	}
 }
 

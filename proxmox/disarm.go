@@ -61,7 +61,7 @@ func DisarmSteps(version string) (disarm []manual.Step, arm manual.Step) {
 	disarm = []manual.Step{
 		manual.Do(ready, status),
 		manual.Do("disarm HA: on every node, stop the LRM. The guests keep running. Go on only when the command has ended on all nodes", StopLRM),
-		manual.Do("then, on every node, stop the CRM. A node that boots starts both again", StopCRM),
+		manual.Do("on every node, stop the CRM. A node that boots starts both again", StopCRM),
 	}
 
 	return disarm, manual.Do("arm HA again: on every node, start both services", StartHA)

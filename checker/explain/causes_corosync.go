@@ -12,7 +12,8 @@ import (
 )
 
 var configAdvice = []string{
-	"correct /etc/corosync/corosync.conf on {nodes} (corosync -t checks it), or copy it from a healthy node; then systemctl restart corosync",
+	"correct /etc/corosync/corosync.conf on {nodes} (corosync -t checks it), or copy it from a healthy node; " +
+		"then systemctl start corosync, or corosync-cfgtool -R if Corosync runs there",
 	"if the file is wrong on all nodes, follow \"Repair corosync.conf without quorum\" in the runbooks",
 	"if the ring addresses are names, check that they resolve on {nodes} (/etc/hosts)",
 }
@@ -50,9 +51,9 @@ var corosyncCauses = []*cause{
 	},
 	{
 		name: CauseConfigError, confidence: Certain, kinds: []logs.Kind{logs.RestartNeeded},
-		what:    "Corosync on {nodes} still runs with the old value of {key}.",
+		what:    "Corosync on {nodes} still runs with the old value of {unapplied}.",
 		because: "A reload cannot change that setting.",
-		advice:  []string{"restart Corosync on one node at a time, while all others are members: systemctl restart corosync"},
+		advice:  []string{"{restartForKeys}"},
 	},
 	{
 		name: CauseConfigError, kinds: []logs.Kind{logs.CorosyncExit, logs.CorosyncFailed}, reach: time.Minute, harm: serious,
@@ -92,7 +93,7 @@ var corosyncCauses = []*cause{
 		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works.", "Corosync reads /etc/corosync/authkey when it starts, and at each reload of corosync.conf: one of the keys was changed at some time before."},
 		reasons:  (*Logs).keyReasons,
 		unknown:  []string{"who changed the key, and when"},
-		advice:   []string{"compare on all nodes: sha256sum /etc/corosync/authkey; copy it from a healthy node to {blamed} (mode 400), then systemctl restart corosync there"},
+		advice:   []string{"compare on all nodes: sha256sum /etc/corosync/authkey; copy it from a healthy node to {blamed} (mode 400), then systemctl restart corosync there; {restartCaution}"},
 	},
 	{
 		name: CauseCorosyncStopped, kinds: []logs.Kind{logs.CorosyncStops, logs.CorosyncStop, logs.CorosyncSignal},

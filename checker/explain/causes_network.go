@@ -54,7 +54,7 @@ var (
 		changeMark + "and until the path is repaired, set totem.knet_mtu in corosync.conf to the largest ping that passes, or less",
 	}
 	knetUnknown = []string{"the version of libknet on each node (dpkg -l 'libknet1*', rpm -q libknet1)"}
-	knetUpdate  = "install the newest libknet and Corosync on all nodes, and restart Corosync on one node after the other"
+	knetUpdate  = "install the newest libknet and Corosync on all nodes. That restarts Corosync, so keep to this order: {restartOneAtATime}"
 )
 
 // ringSymptoms are faults that Corosync and libknet report. A failure of the network or of a node causes them, too.
@@ -103,7 +103,7 @@ var ringSymptoms = []*cause{
 		what:    "libknet, the library that carries Corosync's packets, throws away the packets of {peer} on {nodes}, although they arrive: it does not count that node as reachable.",
 		why:     []string{"It keeps logging: {line}", "That is normal for a moment while a link comes up. If it goes on, it is a known fault of libknet after a flood or losses on the network."},
 		unknown: append([]string{"whether {peer} receives the packets of {nodes}: its log shows it"}, knetUnknown...),
-		advice:  []string{"restart Corosync on {nodes}", knetUpdate},
+		advice:  []string{"restart Corosync on {nodes}; {restartCaution}", knetUpdate},
 	},
 	{
 		name: CauseKnetFault, confidence: Possible, kinds: []logs.Kind{logs.NoLinks}, symptom: true, when: upButUnused,

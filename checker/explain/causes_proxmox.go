@@ -251,7 +251,7 @@ var syncUnknown = []string{"which node holds the synchronization up: it waits fo
 var syncAdvice = []string{
 	"test whether large packets pass between all nodes (ping -M do -s 1472 ADDRESS): small ones keep the ring alive, and the synchronization needs large ones",
 	"stop Corosync on the node that joined last; if that does not help, restart Corosync{restartPmxcfs} on all nodes",
-	"install the newest Corosync and libknet",
+	"install the newest Corosync and libknet; on Proxmox VE 9, pve-cluster 9.1.10 also fixes writes that hang after network trouble",
 }
 
 // hangSymptoms are the faults in which programs wait. Any failure of the ring makes them wait, too.

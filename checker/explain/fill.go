@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/instants"
@@ -157,7 +158,12 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 				"check that the cluster's links share no card, switch or line",
 				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "line", "switch or line"))
 		},
-		"restartPmxcfs": func() string { return either(l.pacemaker(), "", ", then systemctl restart pve-cluster") },
+		"unapplied":         func() string { return format.List(f.unappliedKeys()) },
+		"restartForKeys":    func() string { return l.restart(f.restartOrder()).String() },
+		"restartOneAtATime": func() string { return l.restart(corosync.OneAtATime).String() },
+		"restartTogether":   func() string { return l.restart(corosync.AllTogether).String() },
+		"restartCaution":    func() string { return l.restart(corosync.OneAtATime).Caution() },
+		"restartPmxcfs":     func() string { return either(l.pacemaker(), "", ", then systemctl restart pve-cluster") },
 		"setUpDevice": func() string {
 			return either(l.pacemaker(), "pcs quorum device add", "on Proxmox VE: pvecm qdevice setup ADDRESS")
 		},

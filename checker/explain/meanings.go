@@ -53,14 +53,16 @@ const (
 
 // meanings are the rows for lines that the catalogue does not know. The first row that matches counts.
 var meanings = slices.Concat(pmxcfsMeanings, haMeanings, corosyncMeanings, knetMeanings, deviceMeanings, hostMeanings, pacemakerMeanings,
-	migrationMeanings)
+	migrationMeanings,
+	// This row takes the lines whose reason none of migrationMeanings knows.
+	[]meaning{{haDaemons, remark, haCannotMove, findTaskLog, "service * not moved"}})
 
 // refinements single out some lines of a message that the catalogue knows.
 var refinements = []meaning{
 	{"corosync", bestLink, "the link that knet uses to that node; printed even if none is left", "", "host: host: * best link"},
 	{"corosync", syncBegins, "the members begin to synchronize", "", "Sync joined\nSync left"},
 	{"corosync", logs.ConfigError, "the authkey cannot be read",
-		"copy /etc/corosync/authkey from a healthy node to {nodes} (mode 400), then systemctl restart corosync there", `
+		"copy /etc/corosync/authkey from a healthy node to {nodes} (mode 400), then systemctl start corosync there, or corosync-cfgtool -R if it runs", `
 		Could */authkey
 		parse error */authkey`},
 	{"corosync", logs.CorosyncRefuses, "the node does not have its ring address, or another program has the port",

@@ -9,7 +9,7 @@ const (
 	allowPriority = "allow Corosync real-time priority and locked memory: CAP_SYS_NICE, CAP_IPC_LOCK, and the limits rtprio and memlock of its container or service"
 )
 
-// corosyncMeanings are from Corosync 3.1.2 to 3.1.10.
+// corosyncMeanings are from Corosync 3.1.2 to 3.2.0.
 var corosyncMeanings = []meaning{
 	{"corosync", logs.ConfigError, "corosync.conf has an error", "", `
 		Cannot configure new interface
@@ -27,7 +27,7 @@ var corosyncMeanings = []meaning{
 		Therefore auto_tie_breaker
 		disabling quorum device
 		Last Man Standing`},
-	{"corosync", configIgnored, "a reload cannot make this change", disarmHA + ", and restart Corosync on one node after the other", `
+	{"corosync", configIgnored, reloadRefused, "{restartTogether}", `
 		New config has different knet transport
 		Crypto reconfiguration is not supported`},
 	{"corosync", logs.CorosyncRefuses, "it cannot set up its threads, services or sockets", "", `
@@ -43,6 +43,7 @@ var corosyncMeanings = []meaning{
 	{"corosync", logs.ForeignPacket, "a packet on Corosync's port is damaged, or no packet of this cluster", "", `
 		Received * message is too
 		Received * is corrupted
+		Received * exceeds the maximum allowed
 		Received too big message
 		Received truncated packet
 		Message (totempg_mcast
@@ -107,6 +108,8 @@ var corosyncMeanings = []meaning{
 		Could not change the Watchdog
 		Set watchdog_timeout`},
 
+	{"corosync", configIgnored, "this build of Corosync cannot mark its packets", "install a newer Corosync and libknet, or remove ip_dscp",
+		"Ignoring 'ip_dscp' option"},
 	{"corosync", remark, noPriority, allowPriority, `
 		Could not lock memory
 		Could not get maximum scheduler
@@ -206,7 +209,7 @@ var knetMeanings = []meaning{
 		link: host * is not configured
 		link: host * point to point`},
 	{"corosync", logs.KnetError, "libknet cannot set up or release its memory, threads or sockets",
-		"check the memory of {nodes} and the limits of corosync.service, then systemctl restart corosync", `
+		"check the memory of {nodes} and the limits of corosync.service, then systemctl restart corosync; {restartCaution}", `
 		handle:
 		transport:
 		udp: Unable to`},

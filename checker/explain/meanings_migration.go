@@ -35,6 +35,9 @@ var migrationMeanings = []meaning{
 		*target node * is too old
 		*target node too old
 		*Remote tunnel endpoint`},
+	{migrators, remark, "the target runs an older Proxmox VE, which would drop the identity of the guest",
+		"upgrade the target first, and migrate again; until then, maintenance mode cannot move this guest there either",
+		"*keeping the guest identity requires"},
 	{migrators, remark, "the CPU of the target lacks features that the VM's CPU type has",
 		"choose another target, or give the VM a CPU type that both nodes support and restart it", "*doesn't support requested features"},
 	{migrators, remark, "the target has fewer CPUs than the VM", "choose another target, or give the VM fewer cores and restart it", "*vcpus allowed per VM"},

@@ -12,7 +12,7 @@ const (
 	internalError = "an internal error of the program, which says nothing about its cause"
 )
 
-// pmxcfsMeanings are from pve-cluster 7.0 to 9.1, and from libfuse, which logs for pmxcfs.
+// pmxcfsMeanings are from pve-cluster 7.0 to 9.1.17, and from libfuse, which logs for pmxcfs.
 var pmxcfsMeanings = []meaning{
 	{"pmxcfs", logs.PmxcfsDisk, "the disk with the database of /etc/pve is full, read-only or broken", "", `
 		*: database or disk is full
@@ -109,6 +109,10 @@ var pmxcfsMeanings = []meaning{
 		failed to send * message
 		sending update inode failed
 		dfsm_resend_queue failed`},
+	{"pmxcfs", effect, "a write to /etc/pve failed while pmxcfs had no contact with the other nodes, which may have applied it",
+		"when all nodes are members again, check whether the change is in /etc/pve before you repeat it", `
+		could not confirm the * other nodes might have applied it
+		not sending messages while not joined`},
 	{"pmxcfs", effect, "the members changed during a synchronization of /etc/pve, or do not agree on who is a member", "", `
 		ignore sync request from wrong member
 		received state for non-member
@@ -118,6 +122,8 @@ var pmxcfsMeanings = []meaning{
 		wrong checksum
 		new index does not match`},
 	{"pmxcfs", effect, "a message from another node's pmxcfs is damaged, or of another version", "install the same updates on all nodes", `
+		received empty state for member
+		received log with out of bounds
 		received short
 		received mailformed
 		received unknown
@@ -132,10 +138,14 @@ var pmxcfsMeanings = []meaning{
 	{"pmxcfs", remark, "two guests have the same id: one configuration file is in the directories of two nodes",
 		"find both (ls /etc/pve/nodes/*/*/ID.conf), and move away the one of the node that does not have the guest", "detected duplicate VMID"},
 	{"pmxcfs", remark, "a program without permission tried to connect to pmxcfs", "", "connection from bad user"},
+	{"pmxcfs", logs.Routine, "the cluster gets its ID, which only other software such as backups uses", "", `
+		generat* cluster ID
+		not generating a cluster ID`},
 	{"pmxcfs", logs.Routine, "only the graphs or the list of tasks are affected", "", `
 		RRD
 		unable to merge log files`},
 	{"pmxcfs", logs.Routine, "a client ended before it had its answer, or a lock was renewed meanwhile", "", `
+		sending response for id * failed
 		qb_ipcs_response_send
 		wrong lock csum`},
 	{"pmxcfs", leftOut, internalError, "", `
@@ -196,7 +206,7 @@ var haMeanings = []meaning{
 		could not start fence job
 		tried all fence devices
 		* ignore line`},
-	{haDaemons, remark, haCannotMove, findTaskLog, "service * not moved\nservice * migration failed"},
+	{haDaemons, remark, haCannotMove, findTaskLog, "service * migration failed"},
 	{haDaemons, remark, "a guest did not start or stop as HA wanted; its task log says why", "look at the guest's state (ha-manager status) and at its last task", `
 		resource agent
 		restart policy
@@ -209,6 +219,8 @@ var haMeanings = []meaning{
 		cannot recover service
 		removed leftover lock`},
 	{haDaemons, remark, "HA ignores a command or a setting", "", `
+		*JSON command
+		auto-rebalance threshold and margin
 		crm command
 		unable to parse crm command
 		ignoring maintenance command
@@ -230,6 +242,7 @@ var haMeanings = []meaning{
 		unable to decode static
 		unable to update static`},
 	{haDaemons, logs.Routine, "HA disarms when this guest is done", "", "deferring disarm"},
+	{haDaemons, logs.Routine, "the LRM ends while HA is disarmed", "", "got shutdown request while HA stack is disarmed"},
 	{haDaemons, leftOut, "any error can follow these words", "", "got unexpected error\nimplement me"},
 }
 

@@ -31,6 +31,10 @@ type migration struct {
 	lines []*sign
 
 	failed, succeeded, arrived, cleansUp, closed bool
+
+	// endsWithReason says that the log has an error, or that its last line is a known reason for a failure.
+	endsWithReason bool
+	hasError       bool
 }
 
 // taskProgram is the program of the lines of a task.
@@ -57,7 +61,7 @@ func (l *Logs) withoutTasks(r io.Reader, latest time.Time) io.Reader {
 
 	var text bytes.Buffer
 	_, err := io.CopyN(&text, r, sample)
-	hasTask := taskMark.MatchString(text.String())
+	hasTask := taskMark.MatchString(logs.WithLineFeeds(text.String()))
 	if hasTask && err == nil {
 		_, err = io.CopyN(&text, r, largest)
 	}
@@ -72,7 +76,7 @@ func (l *Logs) withoutTasks(r io.Reader, latest time.Time) io.Reader {
 	m := &migration{closed: true}
 	source := newNode("source") // The log does not name the node that ran the task.
 	source.zone = latest.Location()
-	for line := range strings.Lines(text.String()) {
+	for line := range strings.Lines(logs.WithLineFeeds(text.String())) {
 		s := taskLine(line, source, latest, !m.closed)
 		if s == nil {
 			rest.WriteString(line)
@@ -86,6 +90,11 @@ func (l *Logs) withoutTasks(r io.Reader, latest time.Time) io.Reader {
 		}
 		m.add(s)
 	}
+	for _, task := range l.tasks {
+		// People often paste a log only as far as its error, without the task's last lines.
+		task.failed = task.failed || task.endsWithReason && !task.closed && !task.succeeded
+	}
+
 	return io.MultiReader(strings.NewReader(rest.String()), r)
 }
 
@@ -141,6 +150,8 @@ func (m *migration) add(s *sign) {
 	m.succeeded = m.succeeded || has("migration finished successfully")
 	m.arrived = m.arrived || has("migration status: completed")
 	m.closed = strings.HasPrefix(s.Text, "TASK ")
+	m.hasError = m.hasError || strings.HasPrefix(s.Text, "ERROR: ")
+	m.endsWithReason = m.hasError || s.Kind == remark
 
 	if found := taskGuest.FindStringSubmatch(s.Text); found != nil {
 		m.guest = cmp.Or(m.guest, found[1])
@@ -187,11 +198,19 @@ func movedBy(s *sign) (guest, task string) {
 	if found := failedTask.FindStringSubmatch(s.Text); found != nil && !strings.HasPrefix(found[4], "WARNINGS") {
 		return map[string]string{"q": "vm:", "vz": "ct:"}[found[2]] + found[3], found[1]
 	}
-	if found := haGuest.FindStringSubmatch(s.Text); found != nil && s.row != nil && s.row.text == haCannotMove {
+	if found := haGuest.FindStringSubmatch(s.Text); found != nil && s.failsMoveOfHA() {
 		return found[1], ""
 	}
 	return "", ""
 }
+
+// failsMoveOfHA reports whether a line of HA says that a guest was not moved, with or without the reason.
+func (s *sign) failsMoveOfHA() bool {
+	return s.row != nil && (s.row.text == haCannotMove || s.row.programs == migrators && strings.Contains(s.Text, haRefuses))
+}
+
+// haRefuses comes before the reason in the line with which the LRM refuses a target. It then starts no task (HA/LRM.pm).
+const haRefuses = " not moved - "
 
 // addPrelude adds HA's order for a migration, and the errors just before the line that ends it.
 func (l *Logs) addPrelude(m *migration, end *sign) {
@@ -201,7 +220,7 @@ func (l *Logs) addPrelude(m *migration, end *sign) {
 		}
 	}
 	for _, s := range end.node.between(end.At.Add(-briefDowntime), end.At, remark) {
-		if s.row.programs == migrators {
+		if s.row.programs == migrators && s != end {
 			m.lines = append(m.lines, s)
 		}
 	}
@@ -213,6 +232,9 @@ func (m *migration) reason() *sign {
 		if i := slices.IndexFunc(m.lines, func(s *sign) bool { return s.row != nil && s.row.text == row.text }); i >= 0 {
 			return m.lines[i]
 		}
+	}
+	if i := slices.IndexFunc(m.lines, func(s *sign) bool { return strings.Contains(s.Text, haRefuses) }); i >= 0 {
+		return m.lines[i]
 	}
 	if m.inJournal {
 		return nil
@@ -275,7 +297,7 @@ func (m *migration) story() (what, why, advice string) {
 		return what, "These lines do not show why.", fmt.Sprintf("run `pvenode task log '%s' | quorumwatch explain -` on %s", m.task, m.lines[len(m.lines)-1].node.name)
 	case s == nil:
 		return what, "These lines do not show why.", findTaskLog
-	case s.row == nil:
+	case s.row == nil, s.row.text == haCannotMove:
 		return what, fmt.Sprintf("quorumwatch does not know the reason that it gives: %q.", s.Text), "read the journals of both nodes for that time"
 	default:
 		return what, fmt.Sprintf("The reason is that %s: %q.", s.row.text, s.Text), s.row.remedy

@@ -65,6 +65,12 @@ func TestTaskLogs(t *testing.T) {
 		{storedTask(t, "task-log-without-times"), failed, "folder of its node.*mp0"},
 		{storedTask(t, "vm-ends-on-the-target"), failed, "VM 318 to birch.*may be stopped now.*start it"},
 		{storedTask(t, "volume-is-busy-on-the-target"), failed, "cannot activate a logical volume.*dmsetup ls"},
+		{strings.ReplaceAll(older, "\n", "\r"), failed, "^The migration of VM 214 to rowan failed at 19:22:42.*older QEMU[^\r]*$"},
+		{taskLog("", "[rowan] bridge 'vmbr7' does not exist"), failed, "VM 100 to rowan failed.*lacks a bridge"},
+		{taskLog("Host key verification failed.\n"), failed, "VM 100 to rowan failed.*host key"},
+		{taskLog("", "ERROR: odd thing", "stopping NBD storage migration server on target."), failed, "does not know the reason.*odd thing"},
+		{strings.ReplaceAll(taskLog("", "ERROR: storage 'nas' is not online"), "\n", "\r"), failed, "failed at 19:22:41.*not active"},
+		{taskLog("", "can't lock file 'x' - got timeout", "migration active, transferred 1.0 GiB"), explain.CauseUnknown, "has no end"},
 		{succeeded, explain.CauseNone, "^The migration of VM 100 to rowan succeeded"},
 		{older + succeeded + older, failed, "VM 214.*1 other incident"},
 		{taskLog("", "migration active, transferred 1.0 GiB of 8.0 GiB VM-state"), explain.CauseUnknown, "has no end"},
@@ -112,8 +118,11 @@ func TestMigrationInJournal(t *testing.T) {
 	}
 
 	for text, says := range map[string]string{
-		ended("pvedaemon", "migration problems"): "^The migration of vm:100 failed.*pvenode task log '" + upid + "' \\| quorumwatch explain -` on elm",
-		ended("pvedaemon", "WARNINGS: 1"):        "^These logs",
+		ended("pvedaemon", "migration problems"):                       "^The migration of vm:100 failed.*pvenode task log '" + upid + "' \\| quorumwatch explain -` on elm",
+		line(5, "pve-ha-lrm[7]: service vm:100 not moved - odd thing"): "^HA could not move vm:100.*does not know the reason.*odd thing",
+		line(5, "pve-ha-lrm[7]: service ct:100 not moved - node 'fir' runs Proxmox VE 9.2.20, keeping the guest identity requires "+
+			"9.2.33 or newer - upgrade the node first"): "^HA could not move ct:100.*older Proxmox VE.*upgrade the target first",
+		ended("pvedaemon", "WARNINGS: 1"): "^These logs",
 
 		ended("pvedaemon", "migration aborted") + line(9, "kernel: perl[7]: segfault at 0 ip 1 sp 2 error 4 in perl"): "^The migration.*segfault",
 

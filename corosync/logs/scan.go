@@ -49,8 +49,8 @@ func (s Scanner) Scan(r io.Reader) error {
 	}
 
 	text := string(sample)
-	if strings.Count(text, "\r") > 2*strings.Count(text, "\n") {
-		text = strings.ReplaceAll(text, "\r", "\n")
+	if hasCRLines(text) {
+		text = WithLineFeeds(text)
 		b = bufio.NewReaderSize(crLines{b}, bufferSize)
 	}
 
@@ -393,4 +393,16 @@ func obstacleOf(text string) (Obstacle, bool) {
 		}
 	}
 	return why, false
+}
+
+// hasCRLines reports whether the lines of a text end with a carriage return alone.
+func hasCRLines(text string) bool { return strings.Count(text, "\r") > 2*strings.Count(text, "\n") }
+
+// WithLineFeeds returns a text with line feeds if its lines end with a carriage return alone, and any other text as it is.
+func WithLineFeeds(text string) string {
+	if !hasCRLines(text) {
+		return text
+	}
+
+	return strings.ReplaceAll(text, "\r", "\n")
 }

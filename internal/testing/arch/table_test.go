@@ -57,7 +57,7 @@ func only() map[string][]string {
 		// Values do not import their sources.
 		"corosync": {"corosync/totem", "corosync/votequorum"},
 		"probe":    {"probe/size", "probe/stamp", "probe/stats"},
-		"proxmox":  {"corosync/logs", "proxmox/placement"},
+		"proxmox":  {"corosync", "corosync/logs", "proxmox/placement"},
 
 		// The simulation is the reference for the agents.
 		"proxmox/pvesim": {"corosync/logs"},
