@@ -100,17 +100,46 @@ func CephHosts(list string) (hosts []string) {
 
 // CephData says which hosts the pools of the cluster's own Ceph need.
 type CephData struct {
-	// Unknown says in a clause why that is not known. The other fields are then empty.
+	// Unknown says in a clause why that is not known. Hosts, Pools and Sites are then empty.
 	Unknown string `json:"unknown,omitempty"`
+
+	// Quorum is the last answer about the monitors, or nil. It outlasts a Ceph that stops answering, because silence does not
+	// show that a monitor is back.
+	Quorum *CephQuorum `json:"-"`
 
 	// Hosts has the names of the hosts with OSDs.
 	Hosts []string   `json:"hosts,omitempty"`
 	Pools []CephPool `json:"pools,omitempty"`
+
+	// Sites has the two sites of stretch mode, while either of them can go on without the other.
+	Sites []CephSite `json:"sites,omitempty"`
+}
+
+// CephQuorum is what Ceph says about its monitors. ceph.conf shows neither which are down, nor stretch mode.
+type CephQuorum struct {
+	Monitors   []CephMonitor
+	Members    []string // the names of those in the quorum
+	TieBreaker string   // the name of that monitor in stretch mode; else ""
+
+	// Locations has the CRUSH location of each of the Monitors, such as {datacenter=north}.
+	Locations []string
+}
+
+// Complete reports whether all monitors are in the quorum.
+func (q *CephQuorum) Complete() bool { return len(q.Members) >= len(q.Monitors) }
+
+// CephSite is a site in stretch mode. The numbers are indexes of CephData.Hosts and of CephQuorum.Monitors.
+type CephSite struct {
+	Hosts    []int `json:"hosts"`
+	Monitors []int `json:"monitors"`
 }
 
 // CephPool is a pool. It blocks as soon as one of its placement groups has fewer than min_size copies.
 type CephPool struct {
 	Name string `json:"name"`
+
+	// Stretched says that a placement group also needs copies in several sites. Fatal and Degraded count that.
+	Stretched bool `json:"stretched,omitempty"`
 
 	// Fatal has the sets of hosts without which a placement group that has all its copies falls below min_size. The numbers
 	// are indexes of CephData.Hosts.

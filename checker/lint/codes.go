@@ -11,6 +11,7 @@ const (
 	CodeDeviceInside        = "qdevice-inside"
 	CodeDeviceNear          = "qdevice-near"
 	CodeCorosyncVersion     = "corosync-version"
+	CodeProxmoxVersion      = "proxmox-version"
 	CodeFailoverLate        = "failover-late"
 	CodeTokenShort          = "token-short"
 	CodeBondLACPSlow        = "bond-lacp-slow"

@@ -163,6 +163,7 @@ func hostRemedies() map[string][]remedy {
 
 	return map[string][]remedy{
 		"knet-timers-stale": {{words: "reload again", apply: func(x *example) { x.in.Status = runtimeWith(1825 * time.Millisecond) }}},
+		"proxmox-version":   {{words: "update Proxmox VE", apply: func(x *example) { x.in.ClusterPackage = "9.1.17" }}},
 		"corosync-version":  {{words: "update corosync", apply: func(x *example) { x.in.Status.Software = "3.1.10" }}},
 
 		"networks-overlap": {{words: "its own network", apply: onInterface(func(i *nic.Interface) { *i = on(1, i.Name, "10.0.1.1/24") })}},

@@ -21,7 +21,7 @@ func TestLinkModeNeedsRestart(t *testing.T) {
 			t.Errorf("%+v: %+v", c, found)
 		}
 		for _, f := range found {
-			if !strings.Contains(f.Advice, "disarm HA, then restart Corosync") || strings.Contains(f.Advice, "set link_mode") != (c.mode == "rr") {
+			if !strings.Contains(f.Advice, "disarm HA; then restart Corosync") || strings.Contains(f.Advice, "set link_mode") != (c.mode == "rr") {
 				t.Errorf("%+v: %s", c, f.Advice)
 			}
 		}

@@ -32,6 +32,9 @@ type Input struct {
 	Migration  netip.Prefix    // destination of guest migrations: a network, or a single address of this node; invalid: unknown
 	ProbePort  uint16          // probe.port of the agents; 0: the default
 	Package    string          // version of the installed package of Corosync, such as 3.1.10-pve3; "": unknown
+
+	// These are the versions of the installed packages pve-cluster and pve-ha-manager; "": unknown.
+	ClusterPackage, HAPackage string
 }
 
 // Route is the route to another node.
@@ -67,7 +70,7 @@ type Rule struct {
 
 // Rules returns all rules.
 func Rules() []Rule {
-	return slices.Concat(linkRules, timerRules, withdrawnRules, quorumRules, networkRules, hostRules, portRules)
+	return slices.Concat(linkRules, timerRules, proxmoxRules, withdrawnRules, quorumRules, networkRules, hostRules, portRules)
 }
 
 // Check runs all rules. It returns serious findings first, sorted by code and subject.

@@ -103,6 +103,7 @@ func examples() map[string]struct {
 		"withdrawn-settings": {bad: example{conf{nodes: 3, totem: "interface {;linknumber: 0;knet_ping_interval: 200;}"}, Input{Proxmox: true}}, good: example{three, Input{Proxmox: true}}, title: "one lossy link can get nodes fenced"},
 		"netmtu-small":       {bad: example{conf{nodes: 3, totem: "netmtu: 1400"}, Input{Proxmox: true}}, good: example{conf{nodes: 3, totem: "netmtu: 9000"}, Input{Proxmox: true}}, title: "with netmtu 1400"},
 		"knet-timers-stale":  {bad: example{conf{nodes: 3}, Input{Status: runtimeWith(5325 * time.Millisecond)}}, good: example{conf{nodes: 3}, Input{Status: runtimeWith(1825 * time.Millisecond)}}, title: "knet waits 5.33 s"},
+		"proxmox-version":    {bad: example{three, Input{ClusterPackage: "9.1.9"}}, good: example{three, Input{ClusterPackage: "9.1.10"}}, title: "can hang"},
 		"corosync-version":   {bad: example{three, Input{Status: corosync.Status{Software: "3.1.5"}}}, good: example{three, Input{Status: corosync.Status{Software: "3.1.11"}}}, title: "issue 660"},
 		"even-split":         {bad: example{conf{nodes: 4}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "two halves of 2"},
 		"site-decides":       {bad: example{conf{nodes: 5}, Input{Sites: sites(3, 5)}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{Sites: sites(2, 4)}}, title: "without site a, 2 of"},
@@ -283,6 +284,8 @@ Mistakes in the file have the code [config-warning](findings.md#config-warning).
 
 The FIX corrects a line if its meaning is certain: it moves a comment to a line of its own, removes quotes, and corrects the spelling of a key or a value.
 A line that it cannot read stays, and you correct it by hand. It removes a key only if the default is the cure, as for a token that is too long. If it switches encryption on, a CAUTION (` + "`cure.caution`" + `) says what a running cluster needs first.
+
+A default build of Corosync 3.2 refuses udp, udpu and a file that switches encryption off, and it encrypts by default. Proxmox VE's build behaves like 3.1. The answer names that difference, and does not count it as serious.
 
 If a file is written for Corosync 2, the answer says so. If Corosync 3 refuses that file, there is no correction, because it would stop the running cluster.
 The advice speaks of Proxmox VE's HA on a node of Proxmox VE, or if the file has the keys that Proxmox VE writes.

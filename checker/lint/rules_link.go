@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // CodeSingleLink is the code of the rule about a cluster with one link.
@@ -158,13 +159,9 @@ func overlayOf(c *corosync.Config, link int) netip.Prefix {
 	return netip.Prefix{}
 }
 
-// RestartFor says how a changed key takes effect that a reload does not apply. A node has no quorum while its Corosync restarts.
-func RestartFor(key string, proxmox bool) string {
-	first := "stop what would fence a node, such as Pacemaker and SBD"
-	if proxmox {
-		first = "disarm HA"
-	}
+// RestartFor says how a changed key takes effect that needs a restart of Corosync.
+func RestartFor(name string, onProxmox bool) string {
+	restart := proxmox.Restart{Order: corosync.RestartOrderOf("totem." + name), WithoutProxmox: !onProxmox}
 
-	return "A reload does not change " + key + ": " + first + ", then restart Corosync on one node after the other. " +
-		"Wait each time until every node is a member again"
+	return "A change of " + name + " needs a restart: " + restart.String()
 }

@@ -32,6 +32,7 @@ func TestStaleMember(t *testing.T) {
 		{"3.1.10", "3.1.10-pve2~bpo12+1", "Corosync 3.1.10-pve2~bpo12+1: "},
 		{"3.1.10", "3.1.10-pve3~bpo12+1", ""},
 		{"3.1.11", "", ""},
+		{"3.2.0", "3.2.0-pve1", ""},
 	} {
 		in := Input{Proxmox: true, Package: tt.installed, Status: corosync.Status{Software: tt.running}}
 		title := found(in, "corosync-version", "corosync package").Title.String()
@@ -69,6 +70,14 @@ func TestJoinedKey(t *testing.T) {
 		f := found(Input{Proxmox: true, Key: KeyFile{Name: "authkey", Mode: mode}}, "key-exposed", "authkey")
 		if f.Code == "" || f.Serious() != serious {
 			t.Errorf("%04o: %+v", mode, f)
+		}
+	}
+}
+
+func TestVersionOfHA(t *testing.T) {
+	for version, lacksFix := range map[string]bool{"": false, "4.0.7": false, "5.0.8": true, "5.2.6": true, "5.2.7": false, "5.2.10": false, "6.0.0": false} {
+		if f := found(Input{Proxmox: true, HAPackage: version}, CodeProxmoxVersion, "pve-ha-manager"); (f.Code != "") != lacksFix {
+			t.Errorf("%q: %+v", version, f)
 		}
 	}
 }

@@ -117,7 +117,7 @@ var timerRules = []Rule{
 		Why:   "Later versions fix errors that affect quorum.",
 		Fix:   "update corosync and libknet on all nodes, one after the other, with HA disarmed",
 
-		plainFix: "update corosync and libknet on all nodes, one after the other",
+		plainFix: "stop what would fence a node, and update corosync and libknet on all nodes, one after the other",
 
 		check: func(c *check) {
 			version := c.Status.Software

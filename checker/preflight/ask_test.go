@@ -86,6 +86,7 @@ func TestAsk(t *testing.T) {
 	failing := func(r *report) { r.Standing.Present.Failing = path }
 	absent := func(r *report) { r.Standing.Present.Absent = []uint32{4} }
 	near := func(r *report) { r.Standing.Present.DeviceNear = "a" }
+	unplaced := func(r *report) { r.Standing.Present.DeviceUnplaced = whatif.ElementNode }
 	deviceGuest := func(r *report) { r.HA.Placement.DeviceGuest, r.Standing.Present.DeviceNode = "vm:100", 1 }
 	noDevice := func(r *report) { r.Standing.Present.NoDevice = []uint32{1, 2, 3, 4} }
 	both := func(first, second func(*report)) func(*report) { return func(r *report) { first(r); second(r) } }
@@ -114,6 +115,8 @@ func TestAsk(t *testing.T) {
 		{"the site near the device", near, Question{Site: "a"}, Unknown, "only if the QDevice survives"},
 		{"the nodes near the device", near, stop("a1", "a2"), Unknown, "only if the QDevice survives"},
 		{"one node near the device", near, stop("a1"), Yes, "its server does not stop too"},
+		{"a site, with the device at an unknown place", unplaced, Question{Site: "b"}, Conditional, "it is unknown where the QDevice runs"},
+		{"a node, for which that device is not needed", unplaced, stop("a1"), Yes, "All members reach the QDevice."},
 		{"the site far from the device", near, Question{Site: "b"}, Yes, "through the QDevice"},
 		{"a site without the device", noDevice, Question{Site: "a"}, No, "Repair first: the QDevice"},
 		{"a node without the device", noDevice, stop("a1"), Conditional, "The QDevice is lost"},

@@ -23,6 +23,9 @@ func (s *State) try(action whatif.Action) (whatif.Cost, []whatif.NextFailure, er
 	if !cost.Ceph.AtStake() || s.Ceph == nil || s.Ceph.OK != checker.Yes {
 		return cost, meanwhile, err
 	}
+	if s.cluster.Ceph.HasStretchedPools() { // Ceph's ok-to-stop counts copies, but not their sites.
+		return cost, meanwhile, err
+	}
 
 	withoutCeph := s.cluster
 	withoutCeph.Ceph = nil

@@ -169,11 +169,24 @@ func (s *State) checkDevice(action whatif.Action) Check {
 		return Check{"device", Condition, "The state of the QDevice is unknown for " + s.names(p.DeviceUnknown) + "."}
 	case action.Site != "" && action.Site == p.DeviceNear:
 		return Check{"device", Note, "All members reach the QDevice, but its server seems to be at this site."}
+	case s.needsUnplacedDevice(action):
+		return Check{topicUnknown, Unseen, "Quorum needs the QDevice meanwhile, but " + whatif.DeviceUnplaced +
+			". Make sure that its server does not stop too, and " + whatif.PlaceDeviceAdvice + "."}
 	case len(action.Stop) > 0:
 		return Check{"device", Note, "All members reach the QDevice. Make sure that its server does not stop too."}
 	}
 
 	return Check{"device", Fine, "All members reach the QDevice."}
+}
+
+// needsUnplacedDevice reports whether the other nodes keep quorum only if a server survives whose location is unknown.
+func (s *State) needsUnplacedDevice(action whatif.Action) bool {
+	if s.cluster.Present.DeviceUnplaced == "" {
+		return false
+	}
+	cost, _, err := s.try(action)
+
+	return err == nil && cost.DeviceUnplaced
 }
 
 // checkDeviceHost says if the server of the quorum device is a node that stops, or a guest of one.

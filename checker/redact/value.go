@@ -18,7 +18,7 @@ var nameFields = map[string]Kind{
 	"Reset.Name": Node, "Restart.Node": Node, "Monitor.Name": Node, "Monitor.Node": Node, "GuestGroup.Node": Node,
 	"Offer.Node": Node, "Replica.Node": Node, "Obstacle.Node": Node, "Obstacle.Name": Other,
 	"SharedStorage.Name": Storage, "SharedStorage.Kind": Other, "Server.Node": Node, "CephData.Hosts": Node, "Cluster.DeviceNode": Node,
-	"CephPool.Name": Storage, "Reserve.Unplaced": Storage, "Whereabouts.Site": Site,
+	"Ceph.TieBreaker": Node, "Present.DeviceSite": Site, "CephPool.Name": Storage, "Reserve.Unplaced": Storage, "Whereabouts.Site": Site,
 	"Volume.Storage": Storage, "Space.Name": Storage, "Demand.Bridges": Port, "Host.Bridges": Port, "CPU.Type": Other,
 	"Node.Addresses": Server, "Device.Host": Server, "Target.Address": Server,
 	"Node.Site": Site, "Site.Name": Site, "Target.Sites": Site,

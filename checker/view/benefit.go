@@ -14,7 +14,7 @@ var lacks = []string{lint.CodeTwoNodes, lint.CodeEvenSplit, lint.CodeSiteDecides
 // and last traffic that disturbs Corosync.
 var benefits = slices.Concat(lacks, []string{
 	lint.CodeLinksOnePort, lint.CodeLinksOneNetwork, lint.CodeDeviceInside, lint.CodeDeviceNear,
-	lint.CodeCorosyncVersion, lint.CodeFenceBudget, lint.CodeFailoverLate, lint.CodeTokenShort, lint.CodeBondLACPSlow,
+	lint.CodeCorosyncVersion, lint.CodeProxmoxVersion, lint.CodeFenceBudget, lint.CodeFailoverLate, lint.CodeTokenShort, lint.CodeBondLACPSlow,
 	lint.CodeSharedWithMigration, lint.CodeSharedWithGuests,
 })
 

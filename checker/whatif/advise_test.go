@@ -77,7 +77,12 @@ func TestNothingToChange(t *testing.T) {
 		"cut off for 40 s, now and then":   {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(10*time.Minute, 40*time.Second)},
 		"nothing got through for 5 s once": {sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 20 * time.Minute, loss: []float64{0}, burst: every(11*time.Minute, 5*time.Second)},
 	} {
-		if r := w.advise(t); r.Answer != Good || len(r.Proposals) > 0 || (w.burst != nil) != (len(r.Record.Downtimes) > 0) {
+		w.near = true
+		want := Good
+		if w.burst != nil { // No setting helps against a partition, but it is not good either.
+			want = Bad
+		}
+		if r := w.advise(t); r.Answer != want || len(r.Proposals) > 0 || (w.burst != nil) != (len(r.Record.Downtimes) > 0) {
 			t.Errorf("%s: %v", name, r)
 		}
 	}
@@ -93,7 +98,7 @@ func TestLateToken(t *testing.T) {
 
 // TestNotEnoughData checks records that are short or mostly unknown.
 func TestNotEnoughData(t *testing.T) {
-	w := world{sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: time.Minute, loss: []float64{0.05}}
+	w := world{sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: time.Minute, loss: []float64{0.05}, near: true}
 	if r := w.advise(t); r.Answer != Unknown {
 		t.Errorf("a minute: %v", r)
 	}
@@ -209,7 +214,7 @@ func TestSame(t *testing.T) {
 // TestLastVersion checks that no change can be written if config_version cannot be raised, and that this does not matter if nothing is
 // wrong.
 func TestLastVersion(t *testing.T) {
-	w := world{sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 12 * time.Minute, loss: []float64{0.05}}
+	w := world{sites: []int{2, 1}, links: 1, totem: proxmoxNow, length: 12 * time.Minute, loss: []float64{0.05}, near: true}
 	last := bytes.Replace(w.conf(), []byte("config_version: 7"), []byte("config_version: 18446744073709551615"), 1)
 	if r, err := advise(last, w.record()); err == nil || !strings.Contains(err.Error(), "config_version") {
 		t.Errorf("%v %v", err, r)

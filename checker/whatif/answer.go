@@ -25,7 +25,7 @@ const (
 // answer returns the answer that follows from the ground.
 func (g ground) answer() Answer {
 	switch g {
-	case noWeakPoint, onlyTolerated:
+	case noWeakPoint:
 		return Good
 	case recordTooShort:
 		return Unknown
@@ -63,6 +63,22 @@ func (r *Report) decide(in *Input) ground {
 	return incurable
 }
 
+// addObstacle adds a fault of the network that no setting of Corosync removes. It becomes the answer unless the Report
+// has found something else, and is otherwise one more reason.
+func (r *Report) addObstacle(answer Answer, text, next string) {
+	switch r.Answer {
+	case Good:
+		r.Reasons = append(r.Reasons, "apart from that: "+r.Text)
+		r.Answer, r.Text = answer, text
+	case Unknown:
+		r.Reasons = append(r.Reasons, r.Text)
+		r.Answer, r.Text = answer, text
+	default:
+		r.Reasons = append(r.Reasons, text)
+	}
+	r.Next = append(r.Next, next)
+}
+
 // asked returns the settings that the question is about: the changed ones, or else the present one.
 func (r *Report) asked() []Setting { return r.Settings[min(1, len(r.Settings)-1):] }
 
@@ -96,7 +112,7 @@ func (r *Report) word(g ground, in *Input) {
 		r.Text = format.Count(len(names), "mistake") + " in corosync.conf"
 		r.Reasons = texts
 	case g == onlyTolerated:
-		r.Text = "nothing to change in corosync.conf"
+		r.Text = "repair the network: there is nothing to change in corosync.conf"
 		r.Reasons, r.Next = []string{toleratedText(in.Tolerated)}, []string{repairTolerated}
 	case g == recordTooShort:
 		r.Text = fmt.Sprintf("not enough data: these settings have no weak point, "+
@@ -148,6 +164,9 @@ func (r *Report) wordAdvice(g ground, texts []string) {
 func (r *Report) wordReplay(g ground, texts []string) {
 	if g == noWeakPoint {
 		r.Text = "the token is never lost"
+		if r.Record != nil && len(r.Record.Downtimes) > 0 {
+			r.Text += ", except in " + format.Count(len(r.Record.Outages()), "outage") + " that this run leaves out"
+		}
 		return
 	}
 

@@ -43,7 +43,7 @@ type CephQuorum string
 const (
 	CephKept      CephQuorum = "kept"      // each of these nodes reaches a majority of the monitors
 	CephUndecided CephQuorum = "undecided" // another majority is possible, or one needs a monitor that may fail too
-	CephBlocked   CephQuorum = "blocked"   // they may reach a majority, but fewer than min_size copies of some data
+	CephBlocked   CephQuorum = "blocked"   // they may reach a majority, but too few copies of some data, or copies in too few sites
 	CephLost      CephQuorum = "lost"      // some of these nodes reach no majority
 )
 
@@ -149,6 +149,21 @@ func PlaceMonitors(monitors []proxmox.CephMonitor, hosts []Host, device string) 
 	}
 
 	return ceph
+}
+
+// PlaceQuorum is PlaceMonitors for the monitors that Ceph has named, with their present state.
+func PlaceQuorum(quorum *proxmox.CephQuorum, hosts []Host, device string) *Ceph {
+	placed := PlaceMonitors(quorum.Monitors, hosts, device)
+	if placed == nil {
+		return nil
+	}
+
+	placed.TieBreaker = quorum.TieBreaker
+	for i, m := range placed.Monitors {
+		placed.Monitors[i].Down = !slices.Contains(quorum.Members, m.Name)
+	}
+
+	return placed
 }
 
 // examined reports whether the quorum of this Ceph, which may be nil, can be computed.

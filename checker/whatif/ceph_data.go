@@ -9,7 +9,8 @@ import (
 )
 
 // cephDataAdvice is what helps against a pool that blocks.
-const cephDataAdvice = "for Ceph's pools, use a CRUSH rule and a size that leave min_size copies after the loss of any node or site"
+const cephDataAdvice = "for Ceph's pools, use a CRUSH rule and a size that leave min_size copies after the loss of any node or site; " +
+	"a stretched pool also needs copies in enough sites"
 
 // cephAdviceFor returns what helps against the failures that may stop Ceph.
 func cephAdviceFor(failures []Failure) (advice []string) {
@@ -31,11 +32,11 @@ func (c *Ceph) PlaceData(data proxmox.CephData, hosts []Host) {
 	}
 
 	if data.Unknown != "" {
-		c.Data = &data
+		c.Data = &proxmox.CephData{Unknown: data.Unknown}
 		return
 	}
 
-	c.Data = &proxmox.CephData{Pools: data.Pools}
+	c.Data = &proxmox.CephData{Pools: data.Pools, Sites: data.Sites}
 	for _, name := range data.Hosts {
 		i := slices.IndexFunc(hosts, func(h Host) bool { return h.runs(proxmox.CephMonitor{Name: name}) })
 		if i < 0 {
@@ -69,7 +70,7 @@ func (c *Ceph) healthyData() *proxmox.CephData {
 		return c.Data
 	}
 
-	healthy := proxmox.CephData{Hosts: c.Data.Hosts, Pools: slices.Clone(c.Data.Pools)}
+	healthy := proxmox.CephData{Hosts: c.Data.Hosts, Pools: slices.Clone(c.Data.Pools), Sites: c.Data.Sites}
 	for i := range healthy.Pools {
 		healthy.Pools[i].Degraded = nil
 	}
@@ -103,13 +104,9 @@ type pool struct {
 	fatal []uint64 // it blocks without all nodes of any of these sets
 }
 
-// placePools returns the pools of the layout. A node that was removed has given its copies to others, so its sets are left out.
-func (l *layout) placePools() (pools []pool) {
-	if !l.Ceph.DataExamined() {
-		return nil
-	}
-
-	nodes := map[int]uint64{} // by the index of the host
+// cephHosts returns the node of each host with OSDs, by the index of that host. Ceph's data must be examined.
+func (l *layout) cephHosts() map[int]uint64 {
+	nodes := map[int]uint64{}
 	for host, name := range l.Ceph.Data.Hosts {
 		for i, n := range l.Nodes {
 			if n.Name == name {
@@ -118,6 +115,16 @@ func (l *layout) placePools() (pools []pool) {
 		}
 	}
 
+	return nodes
+}
+
+// placePools returns the pools of the layout. A node that was removed has given its copies to others, so its sets are left out.
+func (l *layout) placePools() (pools []pool) {
+	if !l.Ceph.DataExamined() {
+		return nil
+	}
+
+	nodes := l.cephHosts()
 	for _, p := range l.Ceph.Data.Pools {
 		placed := pool{name: p.Name}
 		for _, hosts := range slices.Concat(p.Fatal, p.Degraded) {
@@ -135,27 +142,31 @@ func (l *layout) placePools() (pools []pool) {
 	return pools
 }
 
-// blockedPools returns the names of the pools of which some running nodes reach fewer than min_size copies.
+// blockedPools returns the names of the pools of which some running nodes reach too few copies.
 func (l *layout) blockedPools(w *connectivity, clients uint64) (names []string) {
 	if len(l.pools) == 0 {
 		return nil
 	}
 
-	var views []uint64 // Each has the nodes that some client reaches.
+	// A view has the nodes that some client reaches, and those of a site that stretch mode goes on without.
+	type view struct{ reached, givenUp uint64 }
+
+	var views []view
 	for client := range each(clients) {
-		var reached uint64
+		var v view
 		for node := range each(l.running(w)) {
 			if l.cephReaches(w, seat{client, l.site[client]}, seat{node, l.site[node]}) {
-				reached |= 1 << node
+				v.reached |= 1 << node
 			}
 		}
-		if !slices.Contains(views, reached) {
-			views = append(views, reached)
+		v.givenUp = l.givenUp(w, seat{client, l.site[client]}, v.reached)
+		if !slices.Contains(views, v) {
+			views = append(views, v)
 		}
 	}
 
 	blocks := func(fatal uint64) bool {
-		return slices.ContainsFunc(views, func(reached uint64) bool { return fatal&reached == 0 })
+		return slices.ContainsFunc(views, func(v view) bool { return fatal&(v.reached|v.givenUp) == 0 })
 	}
 	for _, p := range l.pools {
 		if slices.ContainsFunc(p.fatal, blocks) {

@@ -63,12 +63,16 @@ func (l *layout) cephAfter(w *connectivity, nodes uint64) cephResult {
 		return cephResult{CephLost, "; but Ceph loses its quorum " + count}
 	case loses != 0:
 		return cephResult{CephLost, "; but " + l.subject(loses, "loses", "lose") + " Ceph " + count}
+	case len(blocked) > 0 && l.Ceph.HasStretchedPools():
+		return cephResult{CephBlocked, "; but " + poolsWithVerb(blocked, "blocks", "block") + ", with too few copies or with copies in too few sites"}
 	case len(blocked) > 0:
 		return cephResult{CephBlocked, "; but " + poolsWithVerb(blocked, "falls below min_size and blocks", "fall below min_size and block")}
 	case rivals && l.Ceph.TieBreaker != "":
 		return cephResult{CephUndecided, "; but Ceph continues on one side only, and its tie breaker decides on which"}
 	case rivals:
 		return cephResult{CephUndecided, "; but Ceph's monitors split, and their election decides which side keeps Ceph"}
+	case l.strandsOSDs(w):
+		return cephResult{CephUndecided, "; but Ceph may block: in stretch mode, the OSDs of a site need a monitor at that site"}
 	}
 
 	if w.nearDevice && w.device {
@@ -98,7 +102,12 @@ func (l *layout) cephSpare() int {
 
 // monitorSeats returns the monitors that run, and the number of all. A node that was removed took its monitor with it.
 func (l *layout) monitorSeats(w *connectivity) (running []seat, all int) {
-	for _, m := range l.Ceph.Monitors {
+	return l.seatsOf(l.Ceph.Monitors, w)
+}
+
+// seatsOf is monitorSeats for some of the monitors.
+func (l *layout) seatsOf(monitors []Monitor, w *connectivity) (running []seat, all int) {
+	for _, m := range monitors {
 		s := seat{outside, len(l.places)}
 		runs := !m.Down
 

@@ -90,7 +90,7 @@ func (c Cluster) With(ch Changes) (Cluster, error) {
 	if err == nil {
 		changed.Present = c.presentAfter(&changed)
 		if ch.DeviceApart && changed.Present != nil {
-			changed.Present.DeviceNode = 0
+			changed.Present.DeviceNode, changed.Present.DeviceSite, changed.Present.DeviceUnplaced = 0, "", ""
 		}
 	}
 	return changed, err

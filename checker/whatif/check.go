@@ -45,6 +45,9 @@ type Measured struct {
 	// PastTrouble says in a clause what the network has cost the cluster lately, also before Trace. It rules out a good answer.
 	PastTrouble string
 
+	// Danger is the reason why an agent calls the cluster not safe now, or "".
+	Danger string
+
 	// Fault, Cure and Tolerated are as in Input. The cure of Fault takes the place of a search.
 	Fault     *incident.Incident
 	Cure      func() *incident.Mitigation
@@ -62,6 +65,9 @@ type Measured struct {
 	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
 	PeerFlags string
 }
+
+// PeerSite is the site of the nodes that will join, unless they have another one.
+const PeerSite = "new"
 
 // NoProxmox is the Measured.HA of a cluster without Proxmox VE.
 const NoProxmox = "none"
@@ -144,6 +150,7 @@ func (l Limit) Title() string {
 //   - a measured one fails, and no change of the configuration or layout cures it: Bad. A short measurement is enough for that;
 //   - a measured one fails, and can be cured: Change;
 //   - the agent remembers lost tokens or faults of the network: Change;
+//   - the latency exceeds Proxmox's limit: Change. A short measurement is enough for that, too;
 //   - too little was measured: Unknown;
 //   - any other fails or warns: Change; else Good.
 func Check(in Measured) (*Report, error) {
@@ -155,7 +162,8 @@ func Check(in Measured) (*Report, error) {
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated, question.Recommend = in.Cure, in.Tolerated, in.Recommend
-	question.Jobs = in.Jobs
+	question.Jobs, question.ArmsNewNodes = in.Jobs, true
+	question.KeepsNodes = in.PeerFlags != "" // A peer may stand for a site whose nodes are not known yet.
 	if c.hasCure() {
 		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Cure }
 	}
@@ -188,8 +196,8 @@ func Check(in Measured) (*Report, error) {
 		c.Check.First = first.Name
 	}
 
-	c.word(v)
 	c.Check.Todo = c.todo(v)
+	c.word(v)
 
 	return c.Report, nil
 }
@@ -302,6 +310,9 @@ func (c *check) need() time.Duration {
 	return 9 * time.Second
 }
 
+// leastProbes is the number of probes below which a measurement shows nothing.
+const leastProbes = 100
+
 // lacks returns why the measurement is not enough for a good answer, or "" if it is.
 func (c *check) lacks() string {
 	probes, stalled, answered := c.probes(), 0.0, c.answered()
@@ -316,7 +327,7 @@ func (c *check) lacks() string {
 		return fmt.Sprintf("link %d was not measured", c.unprobed()[0])
 	case answered < len(c.paths):
 		return fmt.Sprintf("%d of %d paths gave no answer", len(c.paths)-answered, len(c.paths))
-	case probes < 100:
+	case probes < leastProbes:
 		return fmt.Sprintf("only %d probes", probes)
 	case stalled > 0.1 && c.pause().Status != Pass && !c.NoHost:
 		return "this host stalled too often to measure"

@@ -25,6 +25,7 @@ const (
 	safeButFaulty              // No measured limit fails, but the agent sees a fault that Corosync tolerates.
 	troubledLately             // No measured limit fails, but the agent remembers trouble.
 	routedAway                 // Paths do not answer, and a route explains that.
+	tooSlow                    // The measurement is incomplete, but shows a latency above Proxmox's limit.
 	tooLittleData              // The measurement cannot support a good answer.
 )
 
@@ -44,7 +45,7 @@ func (g checkGround) answer() Answer {
 // checkVerdict is the ground of an answer, with its evidence.
 type checkVerdict struct {
 	ground checkGround
-	limit  *Limit           // It is set for beyondCure and beyondLimit.
+	limit  *Limit           // It is set for beyondCure, beyondLimit and tooSlow.
 	route  *finding.Finding // It is set for routedAway.
 }
 
@@ -70,6 +71,9 @@ func (c *check) decide() checkVerdict {
 		return checkVerdict{ground: routedAway, route: &c.Findings[route]}
 	case c.PastTrouble != "" && len(c.Changes) == 0:
 		return checkVerdict{ground: troubledLately}
+	case incomplete && c.probes() >= leastProbes && c.latencyExcess() != "":
+		delay := slices.IndexFunc(limits, func(l Limit) bool { return l.Name == LimitDelay })
+		return checkVerdict{ground: tooSlow, limit: &limits[delay]}
 	case incomplete:
 		return checkVerdict{ground: tooLittleData}
 	case c.firstLimit() != nil:
@@ -112,8 +116,15 @@ func (c *check) word(v checkVerdict) {
 	text, steps := c.wordVerdict(v)
 	c.Text = text
 	c.Reasons = c.wordBasis()
+	if v.ground == tooSlow {
+		c.Reasons = append(c.Reasons, "the measurement is incomplete: "+c.lacks())
+	}
 
 	c.Check.Steps = c.withGeneralSteps(v.ground, steps)
+	if todo := c.Check.Todo; v.ground == withinLimits && c.OfAgent && len(todo) > 0 && todo[0].Step != "" {
+		c.Check.Steps = append(c.Check.Steps, NextStep{Text: strings.TrimSuffix(todo[0].Step, ":"), Command: todo[0].Command})
+	}
+
 	c.Next = nil
 	for _, step := range c.Check.Steps {
 		c.Next = append(c.Next, step.sentence())
@@ -135,6 +146,9 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return c.PastTrouble, []NextStep{{Text: "find what happened then, and repair that", Command: "quorumwatch incidents --since 7d"}}
 	case routedAway:
 		return v.route.Title.String(), []NextStep{{Text: v.route.Advice}}
+	case tooSlow:
+		_, next = c.wordLack()
+		return v.limit.Title() + ": " + v.limit.Text, next
 	case tooLittleData:
 		return c.wordLack()
 	}
@@ -142,6 +156,9 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 	text = "the lowest margin was " + format.Margin(1-c.Check.Share)
 	if c.Last().cluster.sitesUnknown() {
 		text += "; " + SitesUnknown
+	}
+	if c.OfAgent { // The next step is then the first Todo, if there is one.
+		return text, nil
 	}
 	return text, []NextStep{{Text: "run an agent: the network can change"}}
 }
@@ -197,7 +214,9 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 		return slices.Insert(next, 0, NextStep{Text: repairOrCure})
 	case c.Last().needsRepair():
 		return slices.Insert(next, 0, c.Last().repairStep())
-	case c.Answer == Change && !c.tolerated && ground != troubledLately:
+	case c.Danger != "":
+		return slices.Insert(next, 0, NextStep{Text: "end the present danger first", Command: "quorumwatch status"})
+	case c.Answer == Change && !c.tolerated && ground != troubledLately && ground != tooSlow:
 		return append(next, NextStep{Text: "disarm HA, make the changes, and check again"})
 	}
 	return next
@@ -250,6 +269,10 @@ func (c *check) wordBasis() []string {
 		reasons = append(reasons, "the measurement was interrupted: this is the answer so far")
 	}
 	reasons = append(reasons, c.Missing...)
+	if c.PeerFlags != "" && c.Cluster.Conf.File != Planned && slices.Contains(c.Cluster.sites(), PeerSite) {
+		reasons = append(reasons, "each --peer counts as one more node, at the site '"+PeerSite+"'. If a peer stands for a site, "+
+			"save this answer with --json, and pass it to 'quorumwatch plan --measured' with the nodes of that site")
+	}
 
 	if r := c.Record; r != nil && r.Lost > 0 && r.Length < format.Seconds(shortRecord) {
 		reasons = append(reasons, "the model repeats this short record, so its rates can differ from those of replay; "+

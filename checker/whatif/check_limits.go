@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -39,6 +38,10 @@ func (c *check) limits() {
 		c.config(),
 	}
 	c.presentLimits()
+	if c.Danger != "" { // The timers leave a watchdog enough time only in a healthy cluster.
+		i := slices.IndexFunc(v.Limits, func(l Limit) bool { return l.Name == LimitFence })
+		v.Limits[i] = Limit{Name: LimitFence, Status: Fail, Text: "the cluster is not safe now: " + c.Danger, Cure: "do what 'quorumwatch status' says"}
+	}
 	if c.answered() == 0 {
 		for i := range v.Limits[:measuredLimits] {
 			v.Limits[i] = Limit{Name: v.Limits[i].Name, Status: NotKnown, Text: "nothing was measured"}
@@ -233,26 +236,30 @@ func (c *check) loss() Limit {
 
 // delay checks how long the token takes around the ring, and the round-trip times that Proxmox documents.
 func (c *check) delay() Limit {
-	pair, t, nodes := time.Duration(0), c.Last().Timers, len(c.Cluster.Nodes)
-	for _, p := range c.paths {
-		pair = max(pair, p.P50.Duration())
-	}
+	t, nodes := c.Last().Timers, len(c.Cluster.Nodes)
 	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("the token takes %s around the ring of %d nodes, and is sent again after %s",
 		format.Round(t.Round.Duration()), nodes, format.Round(t.Retransmit.Duration()))}
-	const cure = "use a shorter path, or accept a setup that Proxmox does not support"
-	switch {
+
+	switch excess := c.latencyExcess(); {
 	case t.Round >= t.Retransmit:
 		l.Status, l.Cure = Fail, "a longer token"
 		l.Text += ": every token would be sent twice"
-	case pair >= proxmox.UnstableRTT && nodes > proxmox.SmallCluster:
-		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; with a round trip of %s, above %d ms, Proxmox considers more than three nodes unlikely to be stable",
-			format.Round(pair), proxmox.UnstableRTT.Milliseconds())
-	case pair >= proxmox.SupportedRTT:
-		l.Status, l.Cure = Warn, cure
-		l.Text += fmt.Sprintf("; a round trip of %s is outside of Proxmox's range (%d ms)", format.Round(pair), proxmox.SupportedRTT.Milliseconds())
+	case excess != "":
+		l.Status, l.Text, l.Cure = Warn, excess, latencyCure
 	}
 	return l
+}
+
+// latencyExcess says how the slowest measured path exceeds Proxmox's limit, or returns "".
+func (c *check) latencyExcess() string {
+	var worst latency
+	for _, p := range c.paths {
+		if rtt := p.P50.Duration(); rtt > worst.rtt {
+			worst = latency{rtt, p.Link, c.Cluster.Name(c.Local), p.Peer}
+		}
+	}
+
+	return worst.excess(len(c.Last().cluster.Nodes))
 }
 
 // weak returns l as passed unless there are weak points of its name. The cure is a proposal that removes one of them, or else fallback.

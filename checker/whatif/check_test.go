@@ -38,7 +38,7 @@ func TestCheck(t *testing.T) {
 		"burst, 10 % loss on both links":         {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.05, back: 0.05, all: true}, Bad, LimitLoss},
 		"burst, 2 ms":                            {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", interval: time.Millisecond, rtt: 2 * time.Millisecond}, Unknown, ""},
 		"burst, 40 ms":                           {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "none", length: 2 * time.Hour, interval: time.Second, rtt: 40 * time.Millisecond}, Change, LimitDelay},
-		"burst, 40 ms, ten seconds":              {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "armed", interval: time.Millisecond, rtt: 40 * time.Millisecond}, Unknown, LimitDelay},
+		"burst, 40 ms, ten seconds":              {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "armed", interval: time.Millisecond, rtt: 40 * time.Millisecond}, Change, LimitDelay},
 		"black hole at 1400":                     {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", hole: true}, Change, LimitMTU},
 		"one direction loses":                    {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.02}, Change, LimitOneWay},
 		"one direction loses much":               {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, back: 0.1}, Bad, LimitOneWay},

@@ -29,7 +29,6 @@ const (
 // limitLeads has an introduction for each limit whose text has only figures or names.
 var limitLeads = map[string]string{
 	LimitLoss:  "packets are lost or late: ",
-	LimitDelay: "the round trip is long: ",
 	LimitLinks: "a link has no safe spare: ",
 	LimitVotes: "one failure costs the quorum: ",
 }
@@ -108,7 +107,9 @@ var toldBy = map[string]string{
 
 // findingTodo returns one Todo for each code among the serious findings, and the Advisories.
 func (c *check) findingTodo() (all []Todo) {
-	minor := func(f finding.Finding) bool { return !f.Serious() && f.Code != lint.CodeCorosyncVersion }
+	minor := func(f finding.Finding) bool {
+		return !f.Serious() && f.Code != lint.CodeCorosyncVersion && f.Code != lint.CodeProxmoxVersion
+	}
 
 	for _, f := range slices.Concat(slices.DeleteFunc(slices.Clone(c.Findings), minor), c.Advisories) {
 		told := slices.ContainsFunc(c.Check.Limits, func(l Limit) bool { return l.Name == toldBy[f.Code] && l.Status != Pass })

@@ -97,3 +97,34 @@ func TestPlanWithDeviceHost(t *testing.T) {
 		t.Errorf("the weak points are %+v, and afterwards %+v", before, after)
 	}
 }
+
+// TestUnplacedDevice: a server that was not found may be a guest of any node. One that is a machine of its own fails only with a site.
+func TestUnplacedDevice(t *testing.T) {
+	for _, test := range []struct {
+		sites   map[string]string
+		present Present
+		want    Answer
+	}{
+		{nil, Present{DeviceUnplaced: ElementNode}, Unknown},
+		{nil, Present{DeviceUnplaced: ElementSite}, Good},
+		{nil, Present{DeviceSite: "basement"}, Good},
+		{map[string]string{"a1": "a", "a2": "b"}, Present{DeviceUnplaced: ElementSite}, Unknown},
+		{map[string]string{"a1": "a", "a2": "b"}, Present{DeviceSite: "a"}, Bad},
+	} {
+		c, err := NewCluster([]string{"a1", "a2"}, test.sites, 2, "")
+		if err == nil {
+			c, err = c.With(Changes{Device: "192.0.2.9"})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Present = &test.present
+
+		if r, err := Judge(Input{Cluster: c, Failures: true, Runs: 1}); err != nil || r.Answer != test.want {
+			t.Errorf("%v, %+v: %+v (%v)", test.sites, test.present, r, err)
+		}
+		if cost, _, err := Try(c, nil, Action{Stop: []uint32{1}}); err != nil || cost.DeviceUnplaced != (test.want == Unknown) {
+			t.Errorf("%v, %+v: %+v (%v)", test.sites, test.present, cost, err)
+		}
+	}
+}

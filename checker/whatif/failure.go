@@ -26,6 +26,7 @@ type Failure struct {
 	Worse     bool                `json:"worse,omitempty"`     // the present state makes it cost more quorum
 	Ceph      CephQuorum          `json:"ceph,omitempty"`      // for the nodes of Keep
 	fail      func(*connectivity) // applies the failure
+	unplaced  bool                // see Cost.DeviceUnplaced
 }
 
 // TakesTwo reports whether a failure needs several links to fail together, so that it is no weak point: a cut between two
@@ -167,6 +168,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 
 		ceph := l.cephAfter(&w, keepersOf(parts))
 		f.Ceph = ceph.quorum
+		f.unplaced = l.needsUnplacedDevice(&w, parts)
 		f.Text += l.deviceLossWords(&w, parts) + ceph.words
 	}
 	s.Failures = append(s.Failures, l.starts()...)

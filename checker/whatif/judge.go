@@ -31,6 +31,12 @@ type Input struct {
 	Runs     int               // number of simulations of a record; 0: DefaultRuns. The accuracy of other figures grows with it
 	Seed     uint64            // of the phases of Corosync's timers
 
+	// ArmsNewNodes says that Armed was observed, so that it lacks the nodes that a change adds. These count as armed if any node is.
+	ArmsNewNodes bool
+
+	// KeepsNodes rules out proposals that move nodes to other sites.
+	KeepsNodes bool
+
 	// Fault is an incident whose Instruction has a cure for Cluster, or nil. With Propose, that cure is the answer.
 	Fault *incident.Incident
 
@@ -78,7 +84,7 @@ const DefaultRuns = 20
 // shortRecord is the length below which one pass over a record is not enough to compare settings.
 const shortRecord = 2 * time.Minute
 
-// Judge answers a question. The answer is Good if there are no weak points, Change if a change that removes some is proposed, Bad if no
+// Judge answers a question. The answer is Good if there are no weak points and the network meets its limits, Change if a change that removes some is proposed, Bad if no
 // change does, and Unknown if the record has too little data. It is about the changed cluster if there is a change. With several changes,
 // Change means that some of them are good.
 func Judge(in Input) (*Report, error) {
@@ -195,6 +201,13 @@ func (j *judge) answer(in Input) (*Report, error) {
 	why := r.decide(&in)
 	r.Answer = why.answer()
 	r.word(why, &in)
+	j.addOutages(r)
+	if err := j.addPacketLoss(r); err != nil {
+		return nil, err
+	}
+	if err := j.addLatency(r); err != nil {
+		return nil, err
+	}
 	r.awaitAbsent(&in)
 	if err := j.addRestarts(r); err != nil {
 		return nil, err
@@ -252,6 +265,7 @@ func (in *Input) checkAssumptions(settings []Setting) error {
 type judge struct {
 	Input
 	record *record // of Trace; nil: none
+	whole  *record // It is record with its downtimes.
 
 	periods *past // It is nil until past is called.
 }
@@ -277,7 +291,7 @@ func (j *judge) read(r *Report) (err error) {
 	if j.record, err = newRecord(&j.Cluster, j.Source, j.Trace); err != nil {
 		return err
 	}
-	j.record.seed = j.Seed
+	j.record.seed, j.whole = j.Seed, j.record
 	r.Record = &j.record.Record
 	names, absent, renamed := map[uint32]string{}, []string{}, []string{}
 	for _, n := range j.Trace.Nodes {
@@ -341,7 +355,7 @@ func (j *judge) judge(s *Setting) error {
 		if err := j.checkpoint(); err != nil {
 			return err
 		}
-		if err := s.failAll(s.cluster, j.Armed, true); err != nil {
+		if err := s.failAll(s.cluster, j.armedIn(s.cluster), true); err != nil {
 			return err
 		}
 		if err := j.addHealthy(s); err != nil {
@@ -405,5 +419,21 @@ func (j *judge) resets(c *Cluster) string {
 	case len(j.Armed) == 0:
 		return "nothing fences nodes that lose quorum"
 	}
-	return who + " fences " + strings.Join(c.named(j.Armed), " ")
+	return who + " fences " + strings.Join(c.named(j.armedIn(c)), " ")
+}
+
+// armedIn returns Armed for a cluster that a change has made from the present one.
+func (j *judge) armedIn(c *Cluster) []string {
+	if !j.ArmsNewNodes || len(j.Armed) == 0 {
+		return j.Armed
+	}
+
+	armed := slices.Clone(j.Armed)
+	for _, n := range c.Nodes {
+		if j.Cluster.node(n.Name) == nil {
+			armed = append(armed, n.Name)
+		}
+	}
+
+	return armed
 }

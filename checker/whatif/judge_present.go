@@ -38,7 +38,7 @@ func (j *judge) addHealthy(s *Setting) error {
 	}
 
 	var healthy Setting
-	if err := healthy.failAll(s.cluster.healthy(), j.Armed, false); err != nil {
+	if err := healthy.failAll(s.cluster.healthy(), j.armedIn(s.cluster), false); err != nil {
 		return err
 	}
 
@@ -77,7 +77,7 @@ func (j *judge) proposeRepaired(r *Report, now *Setting) error {
 	cluster.Ceph = repaired.Cluster.Ceph
 
 	s := Setting{Timers: now.Timers}
-	if err := s.failAll(&cluster, j.Armed, false); err != nil {
+	if err := s.failAll(&cluster, j.armedIn(&cluster), false); err != nil {
 		return err
 	}
 	s.Weak = repaired.weakPoints(&s)
@@ -116,6 +116,10 @@ func (r *Report) qualify() {
 		r.Answer = Unknown
 		r.Text = "not enough data: no weak point was found, but " + last.cluster.Ceph.Unexamined()
 		r.Next = append(r.Next, "see whether 'ceph pg stat' answers, or leave Ceph out with --ceph none")
+	case slices.ContainsFunc(last.Failures, func(f Failure) bool { return f.unplaced }):
+		r.Answer = Unknown
+		r.Text = "not enough data: no weak point was found, but " + DeviceUnplaced
+		r.Next = append(r.Next, "if the QDevice's server is not a guest of this cluster, "+PlaceDeviceAdvice)
 	case last.cluster.sitesUnknown():
 		r.Text += ", if all nodes are at one site: " + SitesUnknown
 		r.Next = append(r.Next, "name the sites with --site a=NODE,NODE, or with `sites` in quorumwatch.yaml")

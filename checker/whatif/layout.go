@@ -54,7 +54,8 @@ type layout struct {
 	deviceHost        uint64 // the node of Present.DeviceNode
 	deviceHostUnarmed bool   // it is known not to reset when it loses quorum
 
-	pools []pool // of Ceph
+	pools        []pool // of Ceph
+	stretchSites []stretchSite
 
 	history votequorum.History // before the next failure
 	faults  faults             // of the present state
@@ -100,7 +101,7 @@ func layoutOf(c *Cluster, places []string) (*layout, error) {
 	l.quorum, _, err = c.Quorum.Effective()
 	l.start(c.Present)
 	l.depart()
-	l.pools = l.placePools()
+	l.pools, l.stretchSites = l.placePools(), l.placeStretchSites()
 
 	return l, err
 }
@@ -174,8 +175,8 @@ func (l *layout) notes() []string {
 	switch {
 	case l.deviceHost != 0:
 		add("the QDevice runs on %s, and is lost together with it", l.deviceHostName())
-	case l.DeviceSite != "":
-		add("the QDevice is at site %s, and is lost together with it", l.DeviceSite)
+	case l.server < len(l.places):
+		add("the QDevice is at site %s, and is lost together with it", l.places[l.server])
 	}
 	if d.Algorithm == votequorum.LMS {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)

@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/internal/input"
 	"github.com/quorumwatch/quorumwatch/internal/lazyregexp"
 )
 
@@ -61,7 +62,7 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	var problems []corosync.Problem
 	f.Findings, problems, f.config = examine(name, text, host)
 	serious := slices.DeleteFunc(slices.Clone(f.Findings), func(x finding.Finding) bool { return !x.Serious() })
-	older := f.config != nil && f.config.ForCorosync2()
+	older := f.config != nil && f.config.HasKeysOfCorosync2()
 	switch noQuorum := neverQuorate(f.config); {
 	case len(serious) > 0 && serious[0].Severity == incident.Critical:
 		f.Answer, f.Text = Bad, refusal(problems)
@@ -86,6 +87,9 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	}
 	if f.Answer != Bad { // Otherwise the file is why they are absent.
 		f.Absent = corosync.AbsentNodes(f.config, host.Status.Members)
+	}
+	if i := slices.IndexFunc(problems, func(p corosync.Problem) bool { return p.Builds != "" }); i >= 0 && f.Answer != Bad {
+		f.Text += "; " + problems[i].Builds
 	}
 	if older && f.Answer != Bad {
 		f.Text += "; the file is written for Corosync 2, and the advice is for Corosync 3"
@@ -236,3 +240,30 @@ func (e *RefusedError) Report(set []string) *Report {
 
 // printCommand matches a command above a pasted file, with or without a prompt.
 var printCommand = lazyregexp.New(`\A(\s*)(?:[^\s#][^\n{]*[#$] +|\$ +)?(?:sudo +)?(?:cat|less|more) +\S*corosync[^\n]*`)
+
+// The words by which a text shows what it is, however damaged it may be.
+var (
+	corosyncWords = lazyregexp.New(`(?im)\b(totem|nodelist|quorum|logging|interface|node)\s*\{|` +
+		`^\s*(totem|nodelist|quorum)\s*$|\b(ring\d_addr|nodeid|cluster_name|config_version|token|provider)\s*:`)
+	interfacesWords = lazyregexp.New(`(?m)^\s*iface \S+ inet`)
+)
+
+// CheckKind returns an error if a text that Corosync refuses is not a corosync.conf at all. An empty file may be one.
+func CheckKind(name string, text []byte) error {
+	content := input.Unix(string(text))
+	hasSettings := slices.ContainsFunc(strings.Split(content, "\n"), func(line string) bool {
+		line = strings.TrimSpace(line)
+		return line != "" && line[0] != '#'
+	})
+
+	switch {
+	case !hasSettings, corosyncWords.MatchString(content):
+		return nil
+	case interfacesWords.MatchString(content):
+		return refuse("run 'quorumwatch lint' on the node without a file: it then checks the bonds and bridges of Corosync's links too",
+			"%s is a network configuration like /etc/network/interfaces, not a corosync.conf", name)
+	}
+
+	return refuse("pass /etc/pve/corosync.conf or /etc/corosync/corosync.conf; 'quorumwatch explain' reads logs",
+		"%s is not a corosync.conf: it has none of the sections totem, nodelist and quorum", name)
+}

@@ -8,7 +8,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 // correct sets the Cure of a file with serious findings.
@@ -19,7 +18,7 @@ func (f *LintedFile) correct(text []byte, problems []corosync.Problem, host lint
 	}
 
 	if len(repairs) > 0 {
-		f.Cure = f.repair(repaired, repairs, host)
+		f.Cure = f.repair(text, repaired, repairs, host)
 	} else {
 		f.Cure = f.search(text, problems, nil, host)
 	}
@@ -30,14 +29,20 @@ func (f *LintedFile) correct(text []byte, problems []corosync.Problem, host lint
 
 	// A file that Corosync refuses does not show what the cluster runs with.
 	_, _, after := examine(f.Name, f.Cure.After, host)
-	if after != nil && after.Crypto && (f.config == nil && touchesCrypto(repairs) || f.config != nil && !f.config.Crypto) {
+	if after == nil {
+		return
+	}
+
+	onProxmox, restart := host.Proxmox || lint.WrittenByProxmox(after), ""
+	if f.Answer != Bad {
+		restart = restartCaution(f.config, after, onProxmox)
+	}
+	if after.Crypto && (f.config == nil && touchesCrypto(repairs) || f.config != nil && !f.config.Crypto) {
 		f.Cure.Caution = "this switches encryption on, if the cluster runs without it. Every node needs the same " + after.KeyFile +
-			" first, or its Corosync does not start. Nodes with and without encryption cannot form a ring, so change all together; " +
-			"on Proxmox VE, disarm HA before: " + proxmox.DisarmPage()
+			" first, or its Corosync does not start. Nodes with and without encryption cannot form a ring"
+		restart = lint.RestartFor("crypto_cipher", onProxmox)
 	}
-	if after != nil && f.Answer != Bad {
-		f.Cure.Caution = strings.Trim(f.Cure.Caution+". "+restartCaution(f.config, after, host.Proxmox || lint.WrittenByProxmox(after)), ". ")
-	}
+	f.Cure.Caution = strings.Trim(f.Cure.Caution+". "+restart, ". ")
 }
 
 func touchesCrypto(repairs []corosync.Correction) bool {
@@ -59,7 +64,7 @@ func (f *LintedFile) name(repairs []corosync.Correction) {
 
 // repair returns the repairs of lines, followed by edits against what remains. These remove no repaired line. It returns
 // nil if what the author meant is worse than what Corosync reads now.
-func (f *LintedFile) repair(repaired []byte, repairs []corosync.Correction, host lint.Input) *Proposal {
+func (f *LintedFile) repair(text, repaired []byte, repairs []corosync.Correction, host lint.Input) *Proposal {
 	var keys, texts, set []string
 	for _, r := range repairs {
 		keys, set = append(keys, r.Key), append(set, strings.Fields(r.Cure)...)
@@ -73,8 +78,10 @@ func (f *LintedFile) repair(repaired []byte, repairs []corosync.Correction, host
 	next.Findings, problems, next.config = examine(f.Name, repaired, host)
 
 	p := &Proposal{After: corosync.RaiseVersion(repaired)}
+	var hidden []finding.Finding
 	if more := next.search(repaired, problems, keys, host); more != nil {
 		p.After, texts, set = more.After, append(texts, more.Text), append(set, more.changes.Set...)
+		hidden = next.Findings
 	}
 
 	left, _, _ := examine(f.Name, p.After, host)
@@ -82,6 +89,7 @@ func (f *LintedFile) repair(repaired []byte, repairs []corosync.Correction, host
 		return nil
 	}
 
+	f.reveal(hidden, text, repaired)
 	p.Text = strings.Join(texts, "; ")
 	p.add(weigh(f.Findings), weigh(left))
 
@@ -91,6 +99,39 @@ func (f *LintedFile) repair(repaired []byte, repairs []corosync.Correction, host
 	}
 
 	return p
+}
+
+// reveal adds the serious findings that show only once the lines are repaired, so that each edit of the Cure has its reason.
+func (f *LintedFile) reveal(found []finding.Finding, text, repaired []byte) {
+	for _, x := range found {
+		listed := func(old finding.Finding) bool { return old.Code == x.Code && old.Subject == x.Subject }
+		if x.Serious() && !slices.ContainsFunc(f.Findings, listed) {
+			x.Line = originalLine(x.Line, text, repaired)
+			f.Findings = append(f.Findings, x)
+		}
+	}
+}
+
+// originalLine returns the number that a line of the repaired file has in the original, or 0 if that is not certain.
+// A repair can add lines, as when it moves a comment.
+func originalLine(number int, text, repaired []byte) int {
+	after := strings.Split(string(repaired), "\n")
+	if number < 1 || number > len(after) {
+		return 0
+	}
+
+	original := 0
+	for i, line := range strings.Split(string(text), "\n") {
+		if strings.TrimSpace(line) != strings.TrimSpace(after[number-1]) {
+			continue
+		}
+		if original != 0 {
+			return 0
+		}
+		original = i + 1
+	}
+
+	return original
 }
 
 // search returns the smallest edit that removes as many serious findings as possible, and none of the keys in keep; or nil.

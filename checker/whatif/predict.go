@@ -17,7 +17,8 @@ type prediction struct {
 	spare                   int
 	parts                   []part // if all that is unknown works
 	ceph                    cephResult
-	deviceLoss              string // a clause to append, with its semicolon, if the quorum device fails with its host
+	deviceLoss              string // a clause to append, with its semicolon, if the quorum device fails too, or may
+	unplaced                bool   // see Cost.DeviceUnplaced
 }
 
 func (p *prediction) mayFail() proxmox.Tri {
@@ -88,6 +89,7 @@ func (l *layout) predict(w connectivity) prediction {
 
 	p.writes = l.letsHAWrite(w, p.keeps|p.undecided)
 	p.deviceLoss = l.deviceLossWords(&w, p.parts)
+	p.unplaced = l.needsUnplacedDevice(&w, p.parts)
 	p.ceph = l.cephAfter(&w, p.keeps|p.undecided)
 	if p.keeps != 0 && p.doubt == "" {
 		p.spare = l.certainSpare(w)

@@ -40,6 +40,13 @@ type Present struct {
 	// DeviceNode is the node that is the device's server, or runs it as a guest; 0: none is known to. It is no fault either.
 	DeviceNode uint32 `json:"device_node,omitempty"`
 
+	// DeviceSite is the site of that server according to the settings, if it is neither a node nor a guest.
+	DeviceSite string `json:"device_site,omitempty"`
+
+	// DeviceUnplaced is set if the location of that server is unknown. It is ElementNode if the server may be a guest of any
+	// node, and ElementSite if it is a machine of its own that may be at any site.
+	DeviceUnplaced Element `json:"device_unplaced,omitempty"`
+
 	// Slow has a clause for each fault that goes on, and lets packets pass. By itself it makes no failure cost more.
 	Slow []string `json:"slow,omitempty"`
 }
@@ -56,7 +63,7 @@ func (p *Present) Equal(q *Present) bool {
 	samePairs := func(a, b Pairs) bool { return a.Link == b.Link && a.Node == b.Node && slices.Equal(a.Peers, b.Peers) }
 
 	return p.Expected == q.Expected && p.Needed == q.Needed && p.DeviceNear == q.DeviceNear &&
-		p.DeviceNode == q.DeviceNode && slices.Equal(p.Slow, q.Slow) &&
+		p.DeviceSite == q.DeviceSite && p.DeviceUnplaced == q.DeviceUnplaced && p.DeviceNode == q.DeviceNode && slices.Equal(p.Slow, q.Slow) &&
 		slices.Equal(p.Absent, q.Absent) && slices.Equal(p.Apart, q.Apart) && slices.Equal(p.Answering, q.Answering) &&
 		slices.EqualFunc(p.Down, q.Down, samePairs) &&
 		slices.EqualFunc(p.Failing, q.Failing, samePairs) &&

@@ -169,7 +169,7 @@ func (c *Cluster) presentAfter(changed *Cluster) *Present {
 		p.NoDevice, p.DeviceUnknown = kept(old.NoDevice), kept(old.DeviceUnknown)
 		p.HeuristicsFail = kept(old.HeuristicsFail)
 		if a.Host == b.Host {
-			p.DeviceNear = old.DeviceNear
+			p.DeviceNear, p.DeviceSite, p.DeviceUnplaced = old.DeviceNear, old.DeviceSite, old.DeviceUnplaced
 		}
 		if a.Host == b.Host && !gone(old.DeviceNode) {
 			p.DeviceNode = old.DeviceNode

@@ -153,6 +153,9 @@ func (j *judge) proposeLayout(r *Report, now *Setting) error {
 	if now.Layout != nil && now.Layout.Stopped != "" { // without quorum nothing can be added
 		candidates = slices.DeleteFunc(candidates, func(x candidate) bool { return x.shiftsVotes() || x.Links > 0 })
 	}
+	if j.KeepsNodes {
+		candidates = slices.DeleteFunc(candidates, func(x candidate) bool { return len(x.Move) > 0 })
+	}
 	r.Proposals = search(candidates, weakOf(now.Weak, true), func(x candidate) ([]WeakPoint, error) {
 		if err := j.checkpoint(); err != nil {
 			return nil, err
@@ -166,7 +169,7 @@ func (j *judge) proposeLayout(r *Report, now *Setting) error {
 		}
 		s := Setting{Timers: now.Timers}
 		s.Timers.Freeze = format.Seconds(changed.Freeze())
-		err = s.failAll(&changed, j.Armed, false)
+		err = s.failAll(&changed, j.armedIn(&changed), false)
 		weak := j.weakPoints(&s)
 		if hasWeak(weak, lint.CodeDeviceOdd) && !hasWeak(now.Weak, lint.CodeDeviceOdd) {
 			return nil, errors.New("the next advice would be to undo it")

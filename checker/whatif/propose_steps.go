@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -25,31 +24,30 @@ type procedure struct {
 
 // steps returns the whole procedure.
 func (p procedure) steps() []manual.Step {
-	members := "corosync-quorumtool -s"
-	if p.proxmox {
-		members = "pvecm status"
-	}
+	restart := p.restart()
 
 	var disarm, arm []manual.Step
-	switch {
-	case p.proxmox && p.needsDisarming():
-		off, on := proxmox.DisarmSteps(p.haVersion)
+	if p.proxmox && p.needsDisarming() || len(p.restarts()) > 0 {
+		off, on := restart.Disarming(p.haVersion)
 		disarm, arm = off, []manual.Step{on}
-	case len(p.restarts()) > 0:
-		disarm = []manual.Step{manual.Do("stop what would fence a node, such as Pacemaker and SBD")}
-		arm = []manual.Step{manual.Do("start again what you have stopped")}
 	}
 
-	var restart []manual.Step
+	var restarts []manual.Step
 	if nodes := p.restarts(); len(nodes) > 0 {
-		text := fmt.Sprintf("restart Corosync on %s, because a reload changes neither netmtu nor link_mode. "+
-			"Take one node at a time, and go on only when every node is a member again", format.List(nodes))
-		restart = []manual.Step{manual.Do(text, "systemctl restart corosync", members)}
+		restarts = restart.Steps(nodes, p.to.Quorum.Device != nil)
 	}
 
-	first := manual.Do("check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit", members)
+	first := manual.Do("check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit",
+		restart.ShowMembers())
 
-	return slices.Concat([]manual.Step{first}, disarm, p.edit(), restart, arm)
+	return slices.Concat([]manual.Step{first}, disarm, p.edit(), restarts, arm)
+}
+
+// restart returns how the nodes of restarts take their turns.
+func (p procedure) restart() proxmox.Restart {
+	order, _ := corosync.RestartFor(p.from.Conf, p.to.Conf)
+
+	return proxmox.Restart{Order: order, WithoutProxmox: !p.proxmox}
 }
 
 // needsDisarming reports whether a node can lose quorum on the way. Nodes with different timeouts can split the ring;
@@ -62,7 +60,7 @@ func (p procedure) needsDisarming() bool {
 
 // restarts returns the nodes whose Corosync has to restart.
 func (p procedure) restarts() (names []string) {
-	if restartKey(p.from.Conf, p.to.Conf) == "" {
+	if p.restart().Order == corosync.NoRestart {
 		return p.from.Unapplied.Restart
 	}
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
+	"github.com/quorumwatch/quorumwatch/internal/manual"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -76,5 +78,50 @@ func TestStepsDisarmHA(t *testing.T) {
 func TestGuideHasTheCommand(t *testing.T) {
 	if command := editCommand("/etc/pve/corosync.conf", Changes{Set: []string{"totem.token=5000"}}); !strings.Contains(readGuide(t, "network.md"), command+"\n") {
 		t.Errorf("the guide lacks %s", command)
+	}
+}
+
+// TestOrderOfRestarts has the orders that were tried on Corosync 3.1.7: a node that restarts alone with a new transport has no quorum.
+func TestOrderOfRestarts(t *testing.T) {
+	const (
+		disarm   = "ha-manager crm-command disarm-ha freeze; "
+		arm      = "; ha-manager crm-command arm-ha"
+		rolling  = disarm + "systemctl restart corosync" + arm
+		together = disarm + "systemctl stop corosync; systemctl start corosync" + arm
+	)
+
+	c, err := NewCluster([]string{"a1", "a2", "a3"}, nil, 1, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := &judge{Input: Input{Cluster: c, HAVersion: "5.2.8"}}
+
+	for edits, want := range map[string]string{
+		"totem.netmtu=1200":                         rolling,
+		"totem.link_mode=active":                    rolling,
+		"totem.crypto_cipher=aes128":                together,
+		"totem.secauth=off totem.transport=udpu":    together,
+		"totem.netmtu=1200 totem.cluster_name=wood": together,
+		"totem.miss_count_const=3":                  "",
+	} {
+		p, _, err := j.proposalOf(Changes{Set: strings.Fields(edits)})
+		if err != nil {
+			t.Fatal(edits, err)
+		}
+
+		for _, steps := range [][]manual.Step{p.Steps, p.Request.WayBack} {
+			if got := strings.Join(commandsOf(Proposal{Steps: steps}, "^systemctl|crm-command"), "; "); got != want {
+				t.Errorf("%s: %s", edits, got)
+			}
+		}
+	}
+
+	guide := readGuide(t, "network.md")
+	for _, order := range []corosync.RestartOrder{corosync.OneAtATime, corosync.AllTogether} {
+		for _, command := range commandsOf(Proposal{Steps: proxmox.Restart{Order: order}.Steps(nil, true)}, "") {
+			if !strings.Contains(guide, "`"+command+"`") {
+				t.Errorf("the guide lacks %s", command)
+			}
+		}
 	}
 }

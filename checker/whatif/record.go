@@ -33,7 +33,7 @@ func (r *Record) describe(rate forecast.Rate) string {
 	if len(r.Downtimes) == 0 {
 		return rate.String()
 	}
-	return rate.String() + ", not counting " + format.Count(len(r.Downtimes), "outage")
+	return rate.String() + ", not counting " + format.Count(len(r.Outages()), "outage")
 }
 
 // Loss is how much a path lost.

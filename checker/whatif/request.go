@@ -154,7 +154,12 @@ func (p procedure) risks(keys []KeyChange) (risks []string) {
 // downtime says what the users of the cluster notice during a change.
 func (p procedure) downtime() string {
 	text := "None: the guests and services keep running."
-	if p.proxmox && len(p.restarts()) > 0 {
+	switch {
+	case p.restart().Order == corosync.AllTogether && p.proxmox:
+		text += " No node has quorum while Corosync is stopped, so /etc/pve is read-only, and no guest can start or migrate."
+	case p.restart().Order == corosync.AllTogether:
+		text = "No node has quorum while Corosync is stopped, so the services that need it stop."
+	case p.proxmox && len(p.restarts()) > 0:
 		text += " Writes to /etc/pve pause for about 10 s at each restart of Corosync."
 	}
 	if p.proxmox && p.needsDisarming() {

@@ -1,40 +1,20 @@
 package whatif
 
 import (
-	"cmp"
-	"strings"
-
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/internal/manual"
 )
 
-// This file has the restart that a change of netmtu needs, or one of link_mode: see corosync.LinkUse.
-
-// restartKey returns a changed key that a reload does not apply, or "".
-func restartKey(before, after *corosync.Config) string {
-	switch {
-	case before.LinkMode != after.LinkMode:
-		return "link_mode"
-	case netMTU(before) != netMTU(after):
-		return "netmtu"
-	}
-
-	return ""
-}
-
-func netMTU(c *corosync.Config) string {
-	return cmp.Or(c.Values[corosync.KeyNetMTU].Text, corosync.DefaultNetMTU)
-}
+// This file names the restart of Corosync that some changes of corosync.conf need.
 
 // restartCaution says which restart a change of the file needs, or returns "".
 func restartCaution(before, after *corosync.Config, proxmox bool) string {
-	key := restartKey(before, after)
-	if key == "" {
+	order, name := corosync.RestartFor(before, after)
+	if order == corosync.NoRestart {
 		return ""
 	}
 
-	return lint.RestartFor(key, proxmox) + "; the steps: " + manual.Page("guide/network.md#change-link_mode")
+	return lint.RestartFor(name, proxmox)
 }
 
 // addRestarts names the restart that a change or a proposal needs.
@@ -47,7 +27,7 @@ func (j *judge) addRestarts(r *Report) error {
 
 	for i := range r.Proposals {
 		p := &r.Proposals[i]
-		if !strings.Contains(p.Change, "link_mode") {
+		if len(p.changes.Set) == 0 || p.Request != nil { // A change request has the restarts among its steps.
 			continue
 		}
 

@@ -11,7 +11,7 @@ import (
 
 // TestLinkModeRestart: each answer that changes link_mode has the restart, and disarms HA for it. Others have none.
 func TestLinkModeRestart(t *testing.T) {
-	const restart = "disarm HA, then restart Corosync on one node after the other"
+	const restart = "disarm HA; then restart Corosync on one node at a time"
 
 	passive := world{sites: []int{3}, links: 2}.conf()
 	rr := bytes.Replace(passive, []byte("link_mode: passive"), []byte("link_mode: rr"), 1)

@@ -31,6 +31,11 @@ type Prospect struct {
 	DeviceHost string // the name of the node with which the quorum device fails; "": none is known
 }
 
+// NeedsUnplacedDevice reports whether quorum survives some next failure only if the quorum device does, whose location is unknown.
+func (p *Prospect) NeedsUnplacedDevice() bool {
+	return slices.ContainsFunc(p.Next, func(f NextFailure) bool { return f.Now.DeviceUnplaced })
+}
+
 // NextFailure is one thing that can fail next, and what that would cost.
 type NextFailure struct {
 	Kind    Element         `json:"kind"`
@@ -65,6 +70,9 @@ type Cost struct {
 	// MayFail is Yes if all these members keep quorum, No if some of them lose it, and otherwise Unknown.
 	MayFail proxmox.Tri `json:"may_fail"`
 	Doubt   Doubt       `json:"doubt,omitempty"` // why some nodes are undecided, or why Keeps is not certain
+
+	// DeviceUnplaced says that Keeps need the quorum device, and that it is unknown whether its server fails too.
+	DeviceUnplaced bool `json:"device_unplaced,omitempty"`
 
 	Ceph CephQuorum `json:"ceph,omitempty"` // for the nodes of Keeps and Undecided; MayFail is about Corosync alone
 
@@ -178,8 +186,8 @@ func (c *Cluster) standingLayout(stakes map[uint32]Stake) (*layout, error) {
 func (c Cluster) healthy() *Cluster {
 	c.Down = nil
 	c.Ceph = c.Ceph.healthy()
-	if c.Present != nil {
-		c.Present = &Present{DeviceNear: c.Present.DeviceNear, DeviceNode: c.Present.DeviceNode}
+	if p := c.Present; p != nil {
+		c.Present = &Present{DeviceNear: p.DeviceNear, DeviceNode: p.DeviceNode, DeviceSite: p.DeviceSite, DeviceUnplaced: p.DeviceUnplaced}
 	}
 
 	return &c
@@ -341,6 +349,8 @@ func (l *layout) cost(p prediction, stakes map[uint32]Stake) Cost {
 		SpareNodes: p.spare,
 		Text:       l.sentences(&p, armed, unknown) + p.deviceLoss + p.ceph.words,
 		Ceph:       p.ceph.quorum,
+
+		DeviceUnplaced: p.unplaced,
 	}
 	for i := range each(p.failed | p.loses&armed) {
 		c.Guests += stakes[l.Nodes[i].ID].Guests

@@ -95,7 +95,8 @@ func (r *Report) addSurvey(s Survey) {
 func (r *Report) addFailedLimits(s Survey) {
 	for _, limit := range s.Checked.Limits {
 		ofPath := slices.Contains([]string{LimitMTU, LimitOneWay, LimitLoss, LimitDelay}, limit.Name)
-		if !ofPath || (limit.Status != Fail && limit.Status != Warn) {
+		isLatency := limit.Name == LimitDelay && limit.Status == Warn // addLatency has judged the measured round trips.
+		if !ofPath || isLatency || (limit.Status != Fail && limit.Status != Warn) {
 			continue
 		}
 

@@ -19,6 +19,7 @@ type world struct {
 	length time.Duration
 	loss   []float64 // between the sites, by link
 	burst  func(link int, at time.Duration) bool
+	near   bool    // The sites are within Proxmox's limit for the latency.
 	local  float64 // loss inside the sites
 	seed   uint64
 }
@@ -84,6 +85,9 @@ func (w world) series(t *trace.Trace, from, to, link int, rng *rand.Rand) *trace
 	delay, loss := 200*time.Microsecond, w.local
 	if wan {
 		delay, loss = 5*time.Millisecond, w.loss[link]
+	}
+	if wan && w.near {
+		delay = 2 * time.Millisecond
 	}
 	for slot := range int(w.length / t.Slot) {
 		switch {

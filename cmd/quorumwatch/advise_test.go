@@ -39,6 +39,11 @@ func recordTrace(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func lossyTrace(length time.Duration, loss float64) *trace.Trace {
+	delay := 5 * time.Millisecond
+	if loss == 0 { // A healthy network is also within Proxmox's limit for the latency.
+		delay = 2 * time.Millisecond
+	}
+
 	rng := rand.New(rand.NewPCG(7, 7))
 	t := &trace.Trace{
 		Start: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Slot: 50 * time.Millisecond, Libknet: "1.25", Author: 1,
@@ -54,7 +59,7 @@ func lossyTrace(length time.Duration, loss float64) *trace.Trace {
 			}
 			s := &trace.Series{}
 			for range int(length / t.Slot) {
-				v := trace.Sample{State: trace.Arrived, Delay: 5 * time.Millisecond}
+				v := trace.Sample{State: trace.Arrived, Delay: delay}
 				if (from == 3 || to == 3) && rng.Float64() < loss {
 					v = trace.Sample{State: trace.Lost}
 				}

@@ -53,7 +53,7 @@ func newWhatIf(p *process, cmd *cobra.Command, ask func(ctx context.Context, q *
 		r, err := ask(ctx, q, args)
 		if refused, ok := errors.AsType[*whatif.RefusedError](err); ok {
 			set, _ := cmd.Flags().GetStringArray("set") // each of these commands has the flag
-			r, err = refused.Report(set), nil
+			r, err = refused.Report(set), whatif.CheckKind(refused.Name, refused.Text)
 		}
 		if err != nil {
 			return 0, err

@@ -72,7 +72,7 @@ func (f *checkFlags) joined(ctx context.Context, h *measure.Host) (c whatif.Clus
 			return c, nil, err
 		}
 		if sites[p.name] == "" {
-			sites[p.name] = "new"
+			sites[p.name] = whatif.PeerSite
 		}
 		if !slices.ContainsFunc(peers, func(q peer) bool { return q.name == p.name }) {
 			changes.Add = append(changes.Add, p.name+":"+sites[p.name])

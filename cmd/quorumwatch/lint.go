@@ -65,6 +65,9 @@ the same sites as this node's agent, and says so if they are unknown.`,
 				return 0, &hinted{fmt.Errorf("%s has the output of Corosync's tools, so it is not a corosync.conf", name),
 					"'quorumwatch plan --status FILE' reads it, also with a corosync.conf in the same text"}
 			}
+			if err := whatif.CheckKind(name, text); err != nil && f.Answer == whatif.Bad {
+				return 0, err
+			}
 			if f.Cure != nil {
 				f.Cure.Diff = diffOf(f.Cure.Before, f.Cure.After)
 			}

@@ -44,7 +44,7 @@ The answer is good if no single failure has avoidable consequences. A pause is u
 is the loss of the failed nodes or of the smaller side of a cut.`,
 		Example: `  quorumwatch plan --site a=pve1,pve2 --site b=pve3,pve4          # this machine's corosync.conf
   quorumwatch plan --healthy --down link0 --down qdevice          # with two assumed faults
-  quorumwatch plan --site a:3,b:3 --links 2 --rtt 5ms             # a new cluster
+  quorumwatch plan --site a:3,b:3 --links 2 --rtt 4ms             # a new cluster
   quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a QDevice
   quorumwatch plan --site a:5 --links 2 --move a4:b,a5:b          # in which order?
   quorumwatch plan corosync.conf --add-node pve6 --set totem.token_coefficient=125

@@ -171,6 +171,10 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 	for _, a := range addrs[:min(len(addrs), 4)] {
 		fmt.Fprintf(p.out, "  quorumwatch check --peer %s %s\n", input.ShellWord(name+"="+a), how)
 	}
+	if len(addrs) > 1 {
+		fmt.Fprintf(p.out, "\nor, for two links at once:\n\n  quorumwatch check --peer %s --peer %s %s\n",
+			input.ShellWord(name+"="+addrs[0]), input.ShellWord(name+"/1="+addrs[1]), how)
+	}
 	fmt.Fprintf(p.out, "\nor, to monitor the path: quorumwatch mesh %s %s\n", input.ShellWord(addrs[0]), how)
 	fmt.Fprintln(p.out, "\nadd --plan FILE for a planned corosync.conf. Press Ctrl-C to stop.")
 	if !c.Key.Authenticated() {

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 func newReplayCommand(p *process) *cobra.Command {
@@ -64,9 +63,6 @@ different phases.`,
 		}
 		if r.Answer == whatif.Bad {
 			r.Next = []string{"replay tests only the given settings; 'quorumwatch advise' searches for better ones"}
-		}
-		if r.Answer == whatif.Good && r.Record != nil && len(r.Record.Downtimes) > 0 {
-			r.Text += ", except in " + format.Count(len(r.Record.Downtimes), "outage") + " that this run leaves out"
 		}
 		if !withoutDowntimes && splits(r) {
 			r.Next = append(r.Next, "no setting helps against a cut: --without-outages judges the settings on the rest of the record")

@@ -20,8 +20,13 @@ func TestPlanExample(t *testing.T) {
 	if status != int(whatif.Change) || errs != "" || !strings.HasPrefix(out, "CHANGE    1 weak point: site a\n") {
 		t.Errorf("status %d\n%s%s", status, errs, out)
 	}
-	status, out, errs = runCommand(t, append(args, "--add-node", "pve6:b", "--qdevice", "192.0.2.9", "--set", "totem.token_coefficient=125", "--rtt", "4ms", "--rtt", "/1=20ms")...)
+	args = append(args, "--add-node", "pve6:b", "--qdevice", "192.0.2.9", "--set", "totem.token_coefficient=125", "--rtt", "4ms")
+	status, out, errs = runCommand(t, args...)
 	if status != 0 || errs != "" || !strings.HasPrefix(out, "GOOD  ") {
+		t.Errorf("status %d\n%s%s", status, errs, out)
+	}
+	status, out, errs = runCommand(t, append(args, "--rtt", "/1=20ms")...)
+	if status != int(whatif.Change) || !strings.HasPrefix(out, "CHANGE    link 1 has a latency of 20 ms") {
 		t.Errorf("status %d\n%s%s", status, errs, out)
 	}
 }

@@ -24,7 +24,7 @@ const (
 	maxSets = 4000
 )
 
-// Pools asks Ceph where its pools have their copies. It is not safe for concurrent use.
+// Pools asks Ceph which monitors run, and where its pools have their copies. It is not safe for concurrent use.
 type Pools struct {
 	Runner ctl.Runner
 	Conf   string // the path of ceph.conf
@@ -34,9 +34,13 @@ type Pools struct {
 	data    proxmox.CephData
 	epoch   int
 	settled bool
+
+	quorum *proxmox.CephQuorum
+	sites  []site // of stretch mode
 }
 
-// Read returns what Ceph says now, or why that is unknown. It runs three commands, or one if nothing has changed.
+// Read returns what Ceph says now, or why that is unknown. It runs four commands, one more for stretched pools, and only two
+// if nothing has changed.
 func (p *Pools) Read(ctx context.Context) proxmox.CephData {
 	ctx, cancel := context.WithTimeout(ctx, deadline)
 	defer cancel()
@@ -46,14 +50,27 @@ func (p *Pools) Read(ctx context.Context) proxmox.CephData {
 		if errors.Is(err, context.DeadlineExceeded) {
 			why = "Ceph does not answer"
 		}
-		p.data, p.epoch, p.settled = proxmox.CephData{Unknown: why}, 0, false
+		p.data, p.epoch, p.settled, p.sites = proxmox.CephData{Unknown: why}, 0, false, nil
 	}
 
-	return p.data
+	data := p.data
+	data.Quorum, data.Sites = p.quorum, withMonitors(p.sites, p.quorum)
+
+	return data
 }
 
-func (p *Pools) renew(ctx context.Context) (err error) {
+func (p *Pools) renew(ctx context.Context) error {
 	c := client{p.Runner, p.Conf}
+
+	var status json.RawMessage
+	if err := c.decode(ctx, &status, "quorum_status"); err != nil {
+		return err
+	}
+	quorum, err := parseQuorum(status)
+	if err != nil {
+		return err
+	}
+	p.quorum = &quorum
 
 	var a answers
 	if err := c.decode(ctx, &a.osdMap, "osd", "dump"); err != nil {
@@ -70,7 +87,14 @@ func (p *Pools) renew(ctx context.Context) (err error) {
 		return err
 	}
 
+	if slices.ContainsFunc(a.osdMap.Pools, poolSettings.stretched) {
+		if err := c.decode(ctx, &a.tree, "osd", "tree"); err != nil {
+			return err
+		}
+	}
+
 	p.data, err = a.data()
+	p.sites = a.stretchSites()
 	p.epoch, p.settled = a.osdMap.Epoch, a.osdMap.Epoch == p.epoch && !slices.ContainsFunc(a.groups.Stats, group.inactive)
 
 	return err
@@ -89,13 +113,18 @@ func (c client) decode(ctx context.Context, into any, args ...string) error {
 	return nil
 }
 
-// answers are the outputs of the three commands.
+// answers are the outputs of the commands about OSDs and pools.
 type answers struct {
 	osdMap struct {
 		Epoch int
 		Pools []poolSettings
 		OSDs  []struct{ OSD, Up int }
+
+		Stretch stretchMode `json:"stretch_mode"`
 	}
+
+	tree   crushTree
+	hostOf map[int]int // data sets it to the index of the host of each running OSD
 
 	hosts  map[string][]int // the ids of the OSDs, by host
 	groups struct {
@@ -109,6 +138,12 @@ type poolSettings struct {
 	Size    int    `json:"size"`
 	MinSize int    `json:"min_size"`
 	Groups  int    `json:"pg_num"`
+
+	// A stretched pool needs copies in Sites buckets of the CRUSH type SiteType. One of them must be the bucket Mandatory,
+	// if that is one: the id of a bucket is negative.
+	Sites     int `json:"peering_crush_bucket_count"`
+	SiteType  int `json:"peering_crush_bucket_barrier"`
+	Mandatory int `json:"peering_crush_bucket_mandatory_member"`
 }
 
 // group is a placement group.
@@ -133,8 +168,7 @@ func (a *answers) data() (data proxmox.CephData, err error) {
 		return data, fmt.Errorf("it has OSDs on more than %d hosts", maxHosts)
 	}
 
-	hostOf, err := a.runningOSDs(&data)
-	if err != nil {
+	if a.hostOf, err = a.runningOSDs(&data); err != nil {
 		return data, err
 	}
 
@@ -146,7 +180,7 @@ func (a *answers) data() (data proxmox.CephData, err error) {
 
 	room := maxSets
 	for _, settings := range a.osdMap.Pools {
-		pool, err := settings.needs(groups[strconv.Itoa(settings.ID)], hostOf, room)
+		pool, err := settings.needs(groups[strconv.Itoa(settings.ID)], a.hostOf, a.tree.ancestors(settings.SiteType), room)
 		if err != nil {
 			return data, err
 		}
@@ -183,9 +217,9 @@ func (a *answers) runningOSDs(data *proxmox.CephData) (hostOf map[int]int, err e
 	return hostOf, nil
 }
 
-// needs returns the pool with its sets of hosts, of which there is room for some number.
-func (s poolSettings) needs(groups []group, hostOf map[int]int, room int) (proxmox.CephPool, error) {
-	pool := proxmox.CephPool{Name: format.Plain(s.Name)}
+// needs returns the pool with its sets of hosts, of which there is room for some number. siteOf has the site of each OSD.
+func (s poolSettings) needs(groups []group, hostOf, siteOf map[int]int, room int) (proxmox.CephPool, error) {
+	pool := proxmox.CephPool{Name: format.Plain(s.Name), Stretched: s.stretched()}
 
 	unreported := slices.ContainsFunc(groups, func(g group) bool { return g.is("unknown", "") })
 	if unreported || s.MinSize < 1 || len(groups) < max(s.Groups, 1) {
@@ -197,10 +231,16 @@ func (s poolSettings) needs(groups []group, hostOf map[int]int, room int) (proxm
 		// An erasure-coded group has a number that is no OSD in the place of a missing shard.
 		var copies [maxHosts]int
 		total := 0
+		sites := map[int]uint64{} // the hosts with copies, by site
 		for _, id := range g.Acting {
 			if host, running := hostOf[id]; running && !g.is("down", "incomplete") {
 				copies[host]++
 				total++
+
+				if s.stretched() && siteOf[id] == 0 {
+					return pool, fmt.Errorf("the site of osd.%d is unknown", id)
+				}
+				sites[siteOf[id]] |= 1 << host
 			}
 		}
 
@@ -208,7 +248,15 @@ func (s poolSettings) needs(groups []group, hostOf map[int]int, room int) (proxm
 		if total < s.Size {
 			sets = degraded
 		}
-		if !sets.add(0, copies[:], total-s.MinSize, room) || len(whole)+len(degraded) > room {
+		if s.stretched() && s.Mandatory < 0 { // Ceph sets it only from the loss of a site until the end of its recovery.
+			degraded[sites[s.Mandatory]] = true
+		}
+
+		fits := sets.add(0, copies[:], total-s.MinSize, room)
+		if s.stretched() {
+			fits = fits && sets.addSites(0, slices.Collect(maps.Values(sites)), len(sites)-s.Sites, room)
+		}
+		if !fits || len(whole)+len(degraded) > room {
 			return pool, fmt.Errorf("pool %s spreads over too many hosts", pool.Name)
 		}
 	}

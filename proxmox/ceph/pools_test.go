@@ -21,13 +21,15 @@ var (
 	poolQuestions = []string{"osd dump", "node ls osd", "pg dump pgs_brief"}
 )
 
+const oneMonitor = `{"quorum_names": ["m"], "monmap": {"mons": [{"name": "m"}]}}`
+
 func answerFile(state, command string) string {
 	return filepath.Join("testdata", state+"."+strings.ReplaceAll(command, " ", "-")+".json")
 }
 
 // recorded returns the replies of the real Ceph in a state.
 func recorded(t testing.TB, state string) map[string]reply {
-	replies := map[string]reply{}
+	replies := map[string]reply{"quorum_status": prints(oneMonitor)}
 	for _, command := range poolQuestions {
 		text, err := os.ReadFile(answerFile(state, command))
 		if err != nil {
@@ -99,6 +101,8 @@ func TestPoolsUnknown(t *testing.T) {
 		reply   reply
 		want    string
 	}{
+		{"quorum_status", reply{hangs: true}, "Ceph does not answer"},
+		{"quorum_status", prints("{}"), "does not name the monitors"},
 		{"osd dump", reply{hangs: true}, "Ceph does not answer"},
 		{"pg dump pgs_brief", reply{hangs: true}, "Ceph does not answer"},
 		{"osd dump", fails(13, "permission denied"), "'ceph osd dump': permission denied"},
@@ -120,13 +124,13 @@ func TestPoolsUnknown(t *testing.T) {
 	}
 }
 
-// TestPoolsAskLittle: one command is enough while the epoch stays, and a new epoch is noticed.
+// TestPoolsAskLittle: two commands are enough while the epoch stays, and a new epoch is noticed.
 func TestPoolsAskLittle(t *testing.T) {
 	p := &Pools{Runner: fake{t: t, replies: recorded(t, "healthy")}, Conf: "ceph.conf"}
 	p.Read(t.Context())
 	p.Read(t.Context())
 
-	p.Runner = fake{t: t, replies: map[string]reply{"osd dump": recorded(t, "healthy")["osd dump"]}}
+	p.Runner = fake{t: t, replies: map[string]reply{"quorum_status": prints(oneMonitor), "osd dump": recorded(t, "healthy")["osd dump"]}}
 	if got := p.Read(t.Context()); len(got.Hosts) != len(poolHosts) {
 		t.Errorf("in the same epoch: %+v", got)
 	}
@@ -156,7 +160,7 @@ func TestFatalSetsAgainstCounting(t *testing.T) {
 			groups = append(groups, group{State: "active", Acting: r.Perm(osds)[:s.Size-r.IntN(2)]})
 		}
 
-		pool, err := s.needs(groups, hostOf, maxSets)
+		pool, err := s.needs(groups, hostOf, nil, maxSets)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -152,7 +152,7 @@ func (m *monitors) await(ask func() (complaint string)) {
 }
 
 // awaitMembers returns the quorum when it has that many members.
-func (m *monitors) awaitMembers(count int) (q Quorum) {
+func (m *monitors) awaitMembers(count int) (q proxmox.CephQuorum) {
 	m.t.Helper()
 	m.await(func() string {
 		var err error

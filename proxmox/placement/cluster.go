@@ -47,6 +47,9 @@ type Cluster struct {
 	// DeviceNode is the node that has the address of that server itself, if one is known to.
 	DeviceNode string `json:"device_node,omitempty"`
 
+	// DeviceBeyond says where that server is if it is neither, or may be neither. It is nil otherwise.
+	DeviceBeyond *Whereabouts `json:"device_beyond,omitempty"`
+
 	// Affinities, Together and Apart are the rules that the manager applies. Each guest is in at most one of the
 	// Affinities, and in at most one list of Together.
 	Affinities []Affinity `json:"affinities,omitempty"`

@@ -99,15 +99,7 @@ func (c *Cluster) Locate(e *Evidence) []SharedStorage {
 
 	for i := range all {
 		s := &all[i]
-		s.Whereabouts = Whereabouts{Site: e.Sites[s.Name], Unsure: len(s.Servers) == 0}
-
-		for _, server := range s.Servers {
-			if host, found := c.HostOf(server, e); found {
-				s.Hosts = append(s.Hosts, host)
-			} else {
-				s.Beyond, s.Unsure = true, s.Unsure || !complete || len(e.Servers[server].MACs) == 0
-			}
-		}
+		s.Whereabouts = c.whereabouts(s.Servers, e.Sites[s.Name], complete, e)
 
 		if s.inOwnCeph(e) {
 			s.Whereabouts = Whereabouts{Ceph: true, Unsure: !e.CephKnown}
@@ -115,6 +107,26 @@ func (c *Cluster) Locate(e *Evidence) []SharedStorage {
 	}
 
 	return all
+}
+
+// LocateDevice returns the Whereabouts of the QDevice's server. site is where the settings put it, or "".
+func (c *Cluster) LocateDevice(server, site string, e *Evidence) Whereabouts {
+	return c.whereabouts([]string{server}, site, c.knowsAllHosts(e), e)
+}
+
+// whereabouts returns what some servers fail with. complete is the result of knowsAllHosts.
+func (c *Cluster) whereabouts(servers []string, site string, complete bool, e *Evidence) Whereabouts {
+	w := Whereabouts{Site: site, Unsure: len(servers) == 0}
+
+	for _, server := range servers {
+		if host, found := c.HostOf(server, e); found {
+			w.Hosts = append(w.Hosts, host)
+		} else {
+			w.Beyond, w.Unsure = true, w.Unsure || !complete || len(e.Servers[server].MACs) == 0
+		}
+	}
+
+	return w
 }
 
 // inOwnCeph reports whether a storage is in the Ceph of /etc/pve/ceph.conf, which Proxmox VE uses unless monhost is set.

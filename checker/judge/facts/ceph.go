@@ -7,7 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// placeCeph returns where the monitors in ceph.conf run, and where the pools have their copies; nil if there are no monitors.
+// placeCeph returns where the monitors run, which are down, and where the pools have their copies. It returns nil if ceph.conf
+// names no monitor.
 func placeCeph(f *Facts) *whatif.Ceph {
 	s, c := &f.In.Proxmox, &f.In.Cluster
 	if len(s.CephMonitors) == 0 {
@@ -32,8 +33,11 @@ func placeCeph(f *Facts) *whatif.Ceph {
 	}
 
 	ceph := whatif.PlaceMonitors(s.CephMonitors, hosts, device)
-	if f.In.Ceph != nil {
-		ceph.PlaceData(*f.In.Ceph, hosts)
+	if data := f.In.Ceph; data != nil {
+		if data.Quorum != nil {
+			ceph = whatif.PlaceQuorum(data.Quorum, hosts, device)
+		}
+		ceph.PlaceData(*data, hosts)
 	}
 
 	return ceph

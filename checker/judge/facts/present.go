@@ -74,6 +74,10 @@ func readPresent(f *Facts, prev *StandingState, open []checker.Incident) Standin
 	m.stakes = stakesOf(f, m.managed.guests)
 	m.Present = presentState(f, open)
 	m.Present.DeviceNear, m.Present.DeviceNode = m.near.site, deviceHost(f)
+	m.Present.DeviceSite, m.Present.DeviceUnplaced = deviceBeyond(f)
+	if m.Present.DeviceSite != "" { // The settings know better than the round trips.
+		m.Present.DeviceNear = ""
+	}
 
 	splitting := f.Split != nil && (!f.Split.Happened || !f.Split.Transitive)
 	computed := prev.Prospect != nil || prev.Err != nil

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"net/netip"
 	"time"
+
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
 // The server of the quorum device seems to be at a site if that site reaches it within nearRTT, every other site needs
@@ -98,6 +100,20 @@ func deviceHost(f *Facts) uint32 {
 	}
 
 	return 0
+}
+
+// deviceBeyond returns the site of a server that is not known to be a node or a guest, or else what it may fail with.
+func deviceBeyond(f *Facts) (site string, unplaced whatif.Element) {
+	switch c := f.In.Proxmox.Placement; {
+	case c == nil, c.DeviceBeyond == nil:
+		return "", ""
+	case c.DeviceBeyond.Site != "":
+		return c.DeviceBeyond.Site, ""
+	case c.DeviceBeyond.Unsure:
+		return "", whatif.ElementNode
+	}
+
+	return "", whatif.ElementSite
 }
 
 // isAddress reports whether a text is an address in its usual form.

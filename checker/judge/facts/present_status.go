@@ -118,6 +118,9 @@ func SurvivalText(p *whatif.Prospect, oneLinkAccepted bool, who, weakPoint strin
 	if limited && p.DeviceHost != "" {
 		device = "the QDevice runs on " + p.DeviceHost
 	}
+	if p.NeedsUnplacedDevice() {
+		device = whatif.DeviceUnplaced
+	}
 	if !oneLinkAccepted {
 		network = fatalParts(p)
 	}

@@ -31,7 +31,7 @@ func GuestsSurvive(f *Facts) bool { return f.Standing.guestsSurvive }
 // guestsSurvive computes GuestsSurvive for some next failures.
 func guestsSurvive(f *Facts, p *whatif.Prospect) bool {
 	guestsUnknown := (f.In.OnProxmox || f.In.FollowsProxmox) && !f.In.Proxmox.Known(proxmox.PartGuests)
-	if guestsUnknown || p.Unexamined != "" {
+	if guestsUnknown || p.Unexamined != "" || p.NeedsUnplacedDevice() {
 		return false
 	}
 

@@ -113,10 +113,10 @@ func (a *answerWriter) downtimes() {
 	if a.Record == nil || len(a.Record.Downtimes) == 0 {
 		return
 	}
-	longest := slices.MaxFunc(a.Record.Downtimes, func(x, y whatif.Stall) int { return cmp.Compare(x.Length, y.Length) })
+	longest := a.Record.LongestOutage()
 	a.Wrap("outages", labels, fmt.Sprintf("%d longer than the token timeout; the longest lasted %s, from %s to %s at %s. "+
 		"The model's figures leave them out, because no setting helps against a cut; those of 'quorumwatch replay' include them by default",
-		len(a.Record.Downtimes), format.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
+		len(a.Record.Outages()), format.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
 }
 
 // clock formats a time of the record as time of day.

@@ -3,6 +3,7 @@ package pasted
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,9 +33,57 @@ func (s *Status) Apply(c *whatif.Cluster) error {
 	return nil
 }
 
-// Disarmed reports whether the status shows that HA has released the watchdogs of all nodes of a cluster.
-func (s *Status) Disarmed(c *whatif.Cluster) bool {
-	return s.ha.disarmed() && len(s.ha.lrms) >= len(c.Nodes)-len(c.Down)
+// Armed returns the nodes of a cluster that HA fences when they lose quorum, or nil if that may be all of them.
+func (s *Status) Armed(c *whatif.Cluster) []string {
+	unarmed := slices.Concat(s.ha.idle, s.ha.released)
+	armed := []string{}
+
+	switch {
+	case len(unarmed) == 0:
+		return nil
+	case len(unarmed) == len(s.ha.lrms) && len(unarmed) >= len(c.Nodes)-len(c.Down):
+		return armed
+	}
+
+	for _, n := range c.Nodes {
+		// A text can have several outputs, and so a node in both states.
+		if !slices.Contains(unarmed, n.Name) || slices.Contains(s.ha.active, n.Name) {
+			armed = append(armed, n.Name)
+		}
+	}
+	if len(armed) == len(c.Nodes) {
+		return nil
+	}
+
+	return armed
+}
+
+// lendsNames reports whether the nodes can take the names that ha-manager shows, although the status does not say which
+// node has which id. That is so if the members differ in nothing else, and it matters if only some of them are fenced.
+func (s *Status) lendsNames() bool {
+	run := s.quorum
+	if run == nil || len(s.links)+len(s.devices) > 0 || len(s.ha.idle) == 0 || len(s.ha.active) == 0 {
+		return false
+	}
+
+	differs := func(m corosync.MemberVotes) bool {
+		_, err := netip.ParseAddr(m.Name)
+		return err != nil || m.Votes != run.members[0].Votes || m.Qdevice != run.members[0].Qdevice
+	}
+
+	return len(run.members) == len(s.ha.nodes) && !slices.ContainsFunc(run.members, differs)
+}
+
+// idleNote returns a note if the table of failures cannot tell the idle nodes from the others, or if their ids are guessed.
+func (s *Status) idleNote(c *whatif.Cluster) []string {
+	switch {
+	case len(s.ha.idle) > 0 && s.Armed(c) == nil:
+		return []string{"the status does not show which members are the idle nodes, so the failures assume that any node is fenced: add corosync.conf"}
+	case c.Conf.File == Derived && s.lendsNames():
+		return []string{"the status does not show which node has which id"}
+	}
+
+	return nil
 }
 
 // checkReachable returns an error if corosync-cfgtool -n lacks a member of its own ring.
@@ -290,7 +339,7 @@ func (s *Status) unknown(c *whatif.Cluster) (out []string) {
 // Amend adds to the answer about a cluster what the status shows, and takes back what it does not support.
 func (s *Status) Amend(r *whatif.Report, c *whatif.Cluster) {
 	r.Reasons = slices.Concat(s.observed(c), s.notes, r.Reasons)
-	r.Notes = append(r.Notes, s.unknown(c)...)
+	r.Notes = slices.Concat(r.Notes, s.unknown(c), s.idleNote(c))
 	r.State, _, _ = strings.Cut(r.State, ": ") // The reasons have the faults.
 
 	if c.Conf.File == Derived {

@@ -194,7 +194,7 @@ func (s *Status) nodes() ([]corosync.Node, error) {
 		if member {
 			n.Votes = m.Votes
 		}
-		if onlyHA {
+		if onlyHA || s.lendsNames() && count == len(s.ha.nodes) {
 			m.Name = s.ha.nodes[i]
 		}
 

@@ -47,9 +47,9 @@ var (
 // Input returns the question about a cluster in the state that the evidence shows. With one of these errors it returns
 // one that starts from a healthy cluster, and names no observer.
 func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
-	in.Cluster = c
+	in.Cluster, in.ArmsNewNodes = c, true
 	if r := e.Report; r != nil {
-		in.Armed, in.Cluster.Unapplied = armedOf(r), Unapplied(r, c.Conf)
+		in.Armed, in.Cluster.Unapplied = armedOf(r, c.Conf), Unapplied(r, c.Conf)
 		if r.Standing != nil {
 			in.Cluster.Ceph = r.Standing.Ceph
 		}
@@ -58,8 +58,9 @@ func Input(c whatif.Cluster, e Evidence) (in whatif.Input, err error) {
 	switch {
 	case e.Pasted != nil:
 		in.Observer = "the status"
-		if err = e.Pasted.Apply(&in.Cluster); e.Pasted.Disarmed(&in.Cluster) {
-			in.Armed = []string{}
+		err = e.Pasted.Apply(&in.Cluster)
+		if armed := e.Pasted.Armed(&in.Cluster); armed != nil {
+			in.Armed = armed
 		}
 	case e.Healthy:
 	case e.Daemon != nil:

@@ -127,7 +127,7 @@ func Unknown(r *checker.Report) (out []string) {
 }
 
 // armedOf returns the nodes that reset, or may reset, when they lose quorum. It returns nil if HA is unknown.
-func armedOf(r *checker.Report) []string {
+func armedOf(r *checker.Report, conf *corosync.Config) []string {
 	if view.NoWatchdog(r) {
 		return []string{}
 	}
@@ -139,6 +139,14 @@ func armedOf(r *checker.Report) []string {
 	for _, n := range r.Cluster.Nodes {
 		disarmed := func(h checker.HANode) bool { return h.Name == n.Name && h.Armed == checker.No }
 		if !slices.ContainsFunc(r.HA.Nodes, disarmed) {
+			armed = append(armed, n.Name)
+		}
+	}
+
+	// A node that has yet to join will be fenced like the others.
+	for _, n := range conf.Nodes {
+		joined := slices.ContainsFunc(r.Cluster.Nodes, func(m checker.Node) bool { return m.ID == n.ID })
+		if !joined && len(armed) > 0 {
 			armed = append(armed, n.Name)
 		}
 	}

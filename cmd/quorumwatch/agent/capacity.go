@@ -71,6 +71,7 @@ type capacityJob struct {
 	addresses    nodeAddresses
 	servers      map[string]placement.Sighting
 	storageSites map[string]string
+	deviceSite   string
 }
 
 // capacityResult is its output.
@@ -78,7 +79,7 @@ type capacityResult struct {
 	demands  []placement.Demand
 	offers   []placement.Offer
 	storages []placement.SharedStorage
-	device   placement.Server // It is the QDevice's server, if that is a node or a guest.
+	device   placement.Whereabouts // of the QDevice's server
 
 	warnings []corosync.Problem
 	reserves []checker.Reserve
@@ -89,8 +90,15 @@ type capacityResult struct {
 func (r *capacityResult) applyTo(c *proxmox.Placement) *proxmox.Placement {
 	out := *c
 	out.Demands, out.Offers, out.Storages = r.demands, r.offers, r.storages
-	if out.DeviceGuest = r.device.Guest; r.device.Guest == "" {
-		out.DeviceNode = r.device.Node
+
+	switch hosts := r.device.Hosts; {
+	case r.device.Beyond:
+		out.DeviceBeyond = &r.device
+	case len(hosts) == 0: // The cluster has no QDevice.
+	case hosts[0].Guest != "":
+		out.DeviceGuest = hosts[0].Guest
+	default:
+		out.DeviceNode = hosts[0].Node
 	}
 
 	return &out
@@ -131,6 +139,7 @@ func (j *judgeTask) feedCapacity(rep *checker.Report, pve *proxmox.Snapshot) {
 	}
 	job.plan, job.addresses = j.merged.plan, addressesToTell(j.addresses.Latest())
 	job.servers, job.storageSites = valueOf(&j.servers.newest), j.planner.Settings().StorageSites
+	job.deviceSite = j.planner.Settings().DeviceSite
 
 	c.job.Store(job)
 	c.wake.raise()
@@ -164,7 +173,7 @@ func (c *capacity) work(job *capacityJob) {
 	evidence := c.evidence(job, inventories)
 	result.storages, result.warnings = joined.Locate(evidence), unknownStorages(job.storageSites, joined.Storages)
 	if server := deviceServer(job.plan); server != "" {
-		result.device, _ = joined.HostOf(server, evidence) // It is zero if the server is neither.
+		result.device = joined.LocateDevice(server, job.deviceSite, evidence)
 	}
 
 	result.failing = checker.FailingReplications(joined)

@@ -13,14 +13,14 @@ const (
 	// cephEvery is how often Ceph is asked. Each of its commands takes about 0.3 s of CPU time.
 	cephEvery = 2 * time.Minute
 
-	// cephSoon applies while a pool lacks copies, and after Ceph's first failure to answer.
+	// cephSoon applies while a pool lacks copies or a monitor is down, and after Ceph's first failure to answer.
 	cephSoon = 20 * time.Second
 
 	// cephFor is how long an answer counts. A command that reads a hung /etc/pve cannot be ended.
 	cephFor = cephEvery + time.Minute
 )
 
-// cephPools follows the pools of the cluster's own Ceph, if it has one.
+// cephPools follows the monitors and pools of the cluster's own Ceph, if it has one.
 type cephPools struct {
 	read func(ctx context.Context) proxmox.CephData
 	pve  func() proxmox.Snapshot
@@ -31,10 +31,10 @@ type cephPools struct {
 type cephAnswer struct {
 	data proxmox.CephData
 	at   time.Time
-}
 
-// cephSilent stands for an answer that is too old.
-var cephSilent = &proxmox.CephData{Unknown: "Ceph does not answer"}
+	// outdated replaces data when that is too old. A monitor that was down stays down in it.
+	outdated proxmox.CephData
+}
 
 // Latest returns the last answer, or nil before the first.
 func (c *cephPools) Latest(now time.Time) *proxmox.CephData {
@@ -42,7 +42,7 @@ func (c *cephPools) Latest(now time.Time) *proxmox.CephData {
 	case answer == nil:
 		return nil
 	case now.Sub(answer.at) > cephFor:
-		return cephSilent
+		return &answer.outdated
 	default:
 		return &answer.data
 	}
@@ -70,9 +70,10 @@ func (c *cephPools) run(ctx context.Context) error {
 		}
 
 		data := c.read(ctx)
-		c.newest.Store(&cephAnswer{data, time.Now()})
+		c.newest.Store(&cephAnswer{data, time.Now(), proxmox.CephData{Unknown: "Ceph does not answer", Quorum: data.Quorum}})
 
 		degraded := slices.ContainsFunc(data.Pools, func(p proxmox.CephPool) bool { return len(p.Degraded) > 0 })
+		degraded = degraded || data.Quorum != nil && !data.Quorum.Complete()
 		wait := cephEvery
 		if degraded || due.IsZero() || answered && data.Unknown != "" {
 			wait = cephSoon

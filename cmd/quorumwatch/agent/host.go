@@ -92,6 +92,7 @@ type machineFacts struct {
 	unsynced   bool
 	key        lint.KeyFile
 	corosync   string // It is the version of the package.
+	pveCluster string // It is the version of the package.
 }
 
 // Latest returns the last reading, or nil before the first.
@@ -101,6 +102,7 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 	h.planner.await(ctx)
 	h.speeds = speeds{}
 	installed := proxmox.InstalledPackage{Name: "corosync"} // Only that shows which fixes Proxmox has added.
+	pveCluster := proxmox.InstalledPackage{Name: "pve-cluster"}
 
 	var (
 		facts machineFacts
@@ -119,6 +121,7 @@ func (h *hostFacts) run(ctx context.Context, liveness *liveness) error {
 			facts.unsynced = h.clockUnsynchronized()
 			facts.key = host.LintKey(cmp.Or(p.settings.KeyFile, p.config.KeyFile))
 			facts.corosync = installed.Version(os.DirFS("/"))
+			facts.pveCluster = pveCluster.Version(os.DirFS("/"))
 		}
 		if p != nil && (due || h.host.PortsChanged != nil && h.host.PortsChanged()) {
 			facts.interfaces, facts.cabling = h.readCabling(p, ends)

@@ -60,6 +60,7 @@ func (w *weakPoints) check(now time.Time, m *merged, pve proxmox.Snapshot, facts
 		in.Unsynced = facts.unsynced
 		in.Key = facts.key
 		in.Package = facts.corosync
+		in.ClusterPackage, in.HAPackage = facts.pveCluster, pve.HAVersion
 	}
 
 	w.found = withoutStockWarnings(lint.Check(in))

@@ -99,6 +99,7 @@ type Settings struct {
 	FailingLoss      float64           // a link that loses this share or more cannot replace another one; 0: 1 %
 	Sites            map[string]string // site by node name or nodeid
 	StorageSites     map[string]string // site by the name of a shared storage
+	DeviceSite       string            // site of the QDevice's server; "": unknown
 	Interval         time.Duration     // of token-sized probes
 	FullSize         int               // UDP payload of full-size probes on IPv4; 0: none
 	FullSizeInterval time.Duration

@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -32,6 +33,8 @@ type serverCase struct {
 	sites     map[string]string // by storage
 	unmanaged bool              // HA does not manage vm:101
 	ceph      *proxmox.CephData
+
+	deviceSite string // "": a site of its own; "unknown": the settings name none
 
 	want []string
 }
@@ -88,6 +91,9 @@ func (s serverCase) prepare(c *cluster) {
 		n.config.Proxmox = proxmox.NewFollower(proxmox.Feed{Reader: pmxcfs.New(serverFiles{s, name})})
 		n.config.Settings.Sites = map[string]string{"a1": "a", "a2": "a", "b1": "b", "b2": "b"}
 		n.config.Settings.StorageSites = s.sites
+		if s.deviceSite != "unknown" {
+			n.config.Settings.DeviceSite = cmp.Or(s.deviceSite, "basement")
+		}
 
 		n.config.Host = dropping(time.Now())
 		n.config.Host.Neighbours = func(of []netip.Addr) (macs []string) {
@@ -118,6 +124,11 @@ func TestServers(t *testing.T) {
 	pool := func(fatal ...[]int) *proxmox.CephData {
 		return &proxmox.CephData{Hosts: []string{"a1", "a2", "b1", "b2"}, Pools: []proxmox.CephPool{{Name: "vm", Fatal: fatal}}}
 	}
+	withQuorum := func(members ...string) *proxmox.CephData {
+		data := pool([]int{0, 1, 2}, []int{0, 2, 3})
+		data.Quorum = &proxmox.CephQuorum{Monitors: []proxmox.CephMonitor{{Name: "a1"}, {Name: "b1"}, {Name: "tie"}}, Members: members}
+		return data
+	}
 
 	for _, test := range []serverCase{
 		{name: "a NAS whose place is given", storage: nfs, sites: basement, want: []string{plain}},
@@ -141,6 +152,25 @@ func TestServers(t *testing.T) {
 		{
 			name: "the QDevice is a guest", storage: nfs, sites: basement, macs: map[string]string{deviceHost: guestMAC},
 			want: []string{"any one node, but not of site a, and the QDevice runs on a1", "the QDevice fails with a1"},
+		},
+		{
+			name: "the QDevice is behind a router", storage: nfs, sites: basement, deviceSite: "unknown",
+			want: []string{doubt + ", but it is unknown where the QDevice runs", "that needs the QDevice to survive"},
+		},
+		{
+			name: "the QDevice is a machine at an unknown site", storage: nfs, sites: basement, deviceSite: "unknown",
+			macs: map[string]string{deviceHost: "00:11:32:00:00:02"}, want: []string{doubt + ", but it is unknown where the QDevice runs"},
+		},
+		{name: "the QDevice is at a site", storage: nfs, sites: basement, deviceSite: "a", want: []string{"any one node, but not of site a"}},
+		{name: "all monitors run", storage: rbd, ceph: withQuorum("a1", "b1", "tie"), want: []string{plain}},
+		{
+			name: "a monitor is down", storage: rbd, ceph: withQuorum("a1", "tie"),
+			want: []string{"At risk: Ceph's monitor b1 is down", "Ceph loses its quorum (1 of 3 monitors, 2 needed)"},
+		},
+		{
+			name: "a monitor was down when Ceph last answered", storage: rbd,
+			ceph: &proxmox.CephData{Unknown: "Ceph does not answer", Quorum: withQuorum("a1", "tie").Quorum},
+			want: []string{"At risk: Ceph's monitor b1 is down"},
 		},
 		{name: "Ceph by site", storage: rbd, ceph: pool([]int{0, 1, 2}, []int{0, 2, 3}), want: []string{plain}},
 		{

@@ -37,6 +37,7 @@ func (m *merged) build() Config {
 		Probe:        m.buildProbe(),
 		Sites:        m.buildSites(),
 		StorageSites: m.buildStorageSites(),
+		DeviceSite:   m.buildDeviceSite(),
 		Login:        m.buildLogin(),
 		Clusters:     m.buildClusters(),
 		UsuallyOff:   m.viper.GetStringSlice("usually_off"),
@@ -142,6 +143,7 @@ type rawSite struct {
 	Nodes []string `yaml:"nodes"` // names, or nodeids in decimal
 
 	Storages []string `yaml:"storages,omitempty"`
+	QDevice  string   `yaml:"qdevice,omitempty"`
 }
 
 func (m *merged) buildSites() map[string]string {
@@ -152,7 +154,7 @@ func (m *merged) buildSites() map[string]string {
 		if s.Name == "" {
 			m.report(at, problem("", "a site needs a name"))
 		}
-		if len(s.Nodes)+len(s.Storages) == 0 {
+		if len(s.Nodes)+len(s.Storages) == 0 && s.QDevice == "" {
 			m.report(at, problem("write nodes: [n1, n2]", "a site needs nodes"))
 		}
 		if slices.ContainsFunc(sites[:i], func(other rawSite) bool { return other.Name == s.Name && s.Name != "" }) {
@@ -166,6 +168,20 @@ func (m *merged) buildSites() map[string]string {
 		}
 	}
 	return siteOf
+}
+
+// buildDeviceSite returns the site that has the QDevice's server, or "".
+func (m *merged) buildDeviceSite() (site string) {
+	for i, s := range listOf[rawSite](m, "sites") {
+		switch at := fmt.Sprintf("sites[%d].qdevice", i); {
+		case s.QDevice == "" || !m.enabled(at, s.QDevice):
+		case site != "":
+			m.report(at, problem("", "the QDevice is already in site %q", site))
+		default:
+			site = s.Name
+		}
+	}
+	return site
 }
 
 // buildStorageSites returns the site of each storage that sites names, or nil.

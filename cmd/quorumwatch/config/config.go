@@ -24,6 +24,7 @@ type Config struct {
 	FailingLoss  float64           // a link that loses this share or more cannot replace another one
 	Sites        map[string]string // site of each node, by name or nodeid
 	StorageSites map[string]string // site of each shared storage that sites names
+	DeviceSite   string            // site of the QDevice's server; "" if sites names none
 	Targets      []string          // hosts that are watched without Corosync
 	Web          Web
 	Log          Log

@@ -231,6 +231,7 @@ func TestMistakes(t *testing.T) {
 		"sites:\n  - name: a\n":                                    `f.yaml:2: sites[0]: a site needs nodes | write nodes: [n1, n2]`,
 		"sites:\n- {name: a, storages: [x]}\n- {name: b, storages: [x]}\n": `f.yaml:3: sites[1].storages[0]: storage "x" is already in site "a" | give a storage that outlasts each site a site of its own, without nodes`,
 		"sites:\n- {name: a, storages: ['nas:iso']}\n":                     `f.yaml:2: sites[0].storages[0]: "nas:iso" is not the name of a storage | write its name as in /etc/pve/storage.cfg: storages: [nas, san]`,
+		"sites:\n- {name: a, qdevice: true}\n- {name: b, qdevice: true}\n": `f.yaml:3: sites[1].qdevice: the QDevice is already in site "a" | `,
 		"sites:\n  - nodes: [a]\n":                                         `f.yaml:2: sites[0]: a site needs a name | `,
 		"sites:\n- {name: a, nodes: [x]}\n- {name: a, nodes: [y]}\n":       `f.yaml:3: sites[1].name: two sites are named "a" | `,
 		"sites:\n- {name: a, nodes: [x]}\n- {name: b, nodes: [x]}\n":       `f.yaml:3: sites[1].nodes[0]: node "x" is already in site "a" | `,
@@ -473,7 +474,10 @@ func TestExample(t *testing.T) {
 	if got := uncommented.StorageSites; len(got) != 1 || got["nas"] != "basement" {
 		t.Errorf("the sites of the storages are %v", got)
 	}
-	uncommented.Clusters, uncommented.StorageSites = nil, nil
+	if uncommented.DeviceSite != "basement" {
+		t.Errorf("the site of the QDevice is %q", uncommented.DeviceSite)
+	}
+	uncommented.Clusters, uncommented.StorageSites, uncommented.DeviceSite = nil, nil, ""
 	uncommented.Sites, uncommented.Alerts.Receivers = map[string]string{}, []alerts.Config{}
 	if d := cmp.Diff(defaults(), uncommented, ignoreSources()); d != "" {
 		t.Errorf("uncommented, it does not show the defaults:\n%s", d)

@@ -96,7 +96,8 @@ func keys() []key {
 		{path: "sites", kind: objects[rawSite](), doc: []string{
 			"Nodes that share a site and can fail together: names or nodeids.",
 			"By default, sites come from the locations in Proxmox VE, or are detected from round-trip times (docs/findings.md#sites).",
-			"storages are shared ones whose own machines stand there. Such a site needs no nodes (docs/standing.md#storages-and-their-servers).",
+			"storages names the shared storages whose servers are at a site, and qdevice marks the site of the QDevice's server.",
+			"Such a site needs no nodes (docs/standing.md#storages-and-their-servers).",
 		}, sample: []string{
 			"- name: north",
 			"  nodes: [n1, n2]",
@@ -104,6 +105,7 @@ func keys() []key {
 			"  nodes: [s1, s2]",
 			"- name: basement",
 			"  storages: [nas]",
+			"  qdevice: true",
 		}},
 		{path: "usually_off", kind: nodeNames(), doc: []string{
 			"Nodes that are often off on purpose: names or nodeids. Their missing votes send no message"}},

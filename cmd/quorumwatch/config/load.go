@@ -85,6 +85,7 @@ func (l Local) With(shared Shared) (Config, error) {
 	} else { // sites, clusters and receivers do not depend on the values that are wrong, so their problems are reported too
 		m.buildSites()
 		m.buildStorageSites()
+		m.buildDeviceSite()
 		m.buildClusters()
 		m.buildReceivers(0)
 	}

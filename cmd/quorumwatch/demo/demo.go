@@ -142,6 +142,7 @@ type direction struct {
 func (d *Demo) configure(n *simulation.Node) {
 	c := &n.Config
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
+	c.Settings.DeviceSite = "c" // Only the scenes with a QDevice use it.
 	n.Prepare = func(c *agent.Config) {
 		c.SkipTolerance = n != d.shown
 		files := pmxcfs.New(d.cluster.Proxmox.Host(n.ID))

@@ -245,7 +245,8 @@ func (h *Host) lint(targets []Target) lint.Input {
 	}
 	in.Interfaces, _ = netdev.Read(ends) // without them there are fewer findings
 	in.Unsynced, _ = kernel.ClockUnsynchronized()
-	in.Package = (&proxmox.InstalledPackage{Name: "corosync"}).Version(os.DirFS("/"))
+	installed := func(name string) string { return (&proxmox.InstalledPackage{Name: name}).Version(os.DirFS("/")) }
+	in.Package, in.ClusterPackage, in.HAPackage = installed("corosync"), installed("pve-cluster"), installed("pve-ha-manager")
 	if h.Conf != nil {
 		in.Key = host.LintKey(cmp.Or(h.Config.Corosync.AuthKey, h.Conf.KeyFile))
 	}

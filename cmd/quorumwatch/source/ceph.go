@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -87,8 +88,9 @@ func (p *Plan) monitorsOf(ctx context.Context, file string, c *whatif.Cluster) (
 	if !p.Healthy {
 		quorum, err := ceph.ReadQuorum(ctx, ctl.Exec{}, file)
 		if err == nil {
-			placed := placeQuorum(quorum, c)
-			placed.PlaceData((&ceph.Pools{Runner: ctl.Exec{}, Conf: file}).Read(ctx), c.Hosts())
+			data := (&ceph.Pools{Runner: ctl.Exec{}, Conf: file}).Read(ctx)
+			placed := whatif.PlaceQuorum(cmp.Or(data.Quorum, &quorum), c.Hosts(), c.DeviceHost())
+			placed.PlaceData(data, c.Hosts())
 
 			return placed, nil
 		}
@@ -102,17 +104,6 @@ func (p *Plan) monitorsOf(ctx context.Context, file string, c *whatif.Cluster) (
 	}
 
 	return whatif.PlaceMonitors(monitors, c.Hosts(), c.DeviceHost()), nil
-}
-
-// placeQuorum returns the monitors that Ceph has named, with their present state.
-func placeQuorum(quorum ceph.Quorum, c *whatif.Cluster) *whatif.Ceph {
-	placed := whatif.PlaceMonitors(quorum.Monitors, c.Hosts(), c.DeviceHost())
-	placed.TieBreaker = quorum.TieBreaker
-	for i, m := range placed.Monitors {
-		placed.Monitors[i].Down = !slices.Contains(quorum.Members, m.Name)
-	}
-
-	return placed
 }
 
 // CephConfig is where Proxmox VE keeps the configuration of its own Ceph.

@@ -122,7 +122,7 @@ func (p *Plan) Input(ctx context.Context) (whatif.Input, error) {
 	case p.HA == "all":
 		in.Armed = nil
 	case p.HA != "":
-		in.Armed = whatif.SplitList(p.HA)
+		in.Armed, in.ArmsNewNodes = whatif.SplitList(p.HA), false
 	}
 	if watchdog != "" && watchdog != "proxmox" && watchdog != "none" {
 		if c.Watchdog, err = time.ParseDuration(watchdog); err != nil || c.Watchdog <= 0 {

@@ -68,6 +68,10 @@ func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in what
 			in.Critical = r.CriticalFinding()
 		}
 
+		if s := r.Standing; s != nil && s.State == checker.NotSafe && !healthy {
+			in.Danger = s.Reason.String()
+		}
+
 		in.Fault = view.Mitigable(r)
 		if view.Tolerates(r) {
 			in.Tolerated = view.FaultTexts(view.Tolerated(r))

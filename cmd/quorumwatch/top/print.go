@@ -68,8 +68,9 @@ func (x *screen) brief(p *firstPage, e extent) {
 	}
 
 	x.add("", "")
-	if n := len(v.Hints); n > 0 && v.Headline.State != checker.NotSafe {
-		x.add("", "%s to improve: quorumwatch check", format.Count(n, "thing"))
+	if len(v.Hints) > 0 && v.Headline.State != checker.NotSafe {
+		// check also examines the record and the jobs, so a count of the hints would not be the one that it prints.
+		x.add("", "What to improve: quorumwatch check")
 	}
 	x.add("", "More: quorumwatch status --all")
 }
