@@ -143,10 +143,14 @@ func armedOf(r *checker.Report, conf *corosync.Config) []string {
 		}
 	}
 
+	if conf == nil || len(armed) == 0 {
+		return armed
+	}
+
 	// A node that has yet to join will be fenced like the others.
 	for _, n := range conf.Nodes {
 		joined := slices.ContainsFunc(r.Cluster.Nodes, func(m checker.Node) bool { return m.ID == n.ID })
-		if !joined && len(armed) > 0 {
+		if !joined {
 			armed = append(armed, n.Name)
 		}
 	}
