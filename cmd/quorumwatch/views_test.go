@@ -280,7 +280,6 @@ func (f frozenAgent) expectOf(t *testing.T, command string, statuses []int, phra
 
 // The exit statuses of a view.
 var (
-	calm    = []int{0}
 	yellow  = []int{1}
 	alarmed = []int{1, 2}
 )
@@ -325,5 +324,5 @@ func (f frozenAgent) compareTolerated(t *testing.T) {
 	f.expect(t, "the page", string(f.answers["/"]), "safe", fault)
 	f.expectOf(t, "status", []int{0, 1}, "safe", fault)
 	f.expectOf(t, "check", yellow, "Corosync is safe", fault, "repair")
-	f.expectOf(t, "advise", calm, "nothing to change", fault, "repair")
+	f.expectOf(t, "advise", yellow, "nothing to change", fault, "repair")
 }
