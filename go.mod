@@ -9,11 +9,11 @@ require (
 	github.com/google/go-cmp v0.7.0
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/klauspost/compress v1.21.1
-	github.com/landlock-lsm/go-landlock v0.11.2
-	github.com/luthermonson/go-proxmox v0.10.0
+	github.com/landlock-lsm/go-landlock v0.11.3
+	github.com/luthermonson/go-proxmox v0.12.0
 	github.com/oschwald/maxminddb-golang/v2 v2.10.1
 	github.com/prometheus/client_golang v1.25.0
-	github.com/prometheus/exporter-toolkit v0.21.0
+	github.com/prometheus/exporter-toolkit v0.22.1
 	github.com/rogpeppe/go-internal v1.16.0
 	github.com/rs/zerolog v1.36.0
 	github.com/spf13/cobra v1.10.2
