@@ -32,7 +32,7 @@ func TestCheck(t *testing.T) {
 		"stretched, a day, idle":                 {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", length: day, interval: time.Second}, Unknown, ""},
 		"stretched, a day with a backup":         {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", length: day, interval: time.Second, busy: true}, Good, ""},
 		"stretched without HA, two hours":        {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "disarmed", length: 2 * time.Hour, interval: time.Second}, Good, ""},
-		"burst, 1 % loss":                        {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.005, back: 0.005}, Change, LimitLoss},
+		"burst, 1 % loss":                        {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.005, back: 0.005}, Bad, LimitLoss},
 		"burst, 10 % loss":                       {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.05, back: 0.05}, Bad, LimitLoss},
 		"burst, 10 % loss on one of two links":   {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.05, back: 0.05}, Change, LimitLoss},
 		"burst, 10 % loss on both links":         {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.05, back: 0.05, all: true}, Bad, LimitLoss},
@@ -40,7 +40,7 @@ func TestCheck(t *testing.T) {
 		"burst, 40 ms":                           {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "none", length: 2 * time.Hour, interval: time.Second, rtt: 40 * time.Millisecond}, Change, LimitDelay},
 		"burst, 40 ms, ten seconds":              {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "armed", interval: time.Millisecond, rtt: 40 * time.Millisecond}, Change, LimitDelay},
 		"black hole at 1400":                     {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", hole: true}, Change, LimitMTU},
-		"one direction loses":                    {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.02}, Change, LimitOneWay},
+		"one direction loses":                    {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, out: 0.02}, Bad, LimitOneWay},
 		"one direction loses much":               {measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", length: burst, interval: time.Millisecond, back: 0.1}, Bad, LimitOneWay},
 		"host pauses for 3 s":                    {measuredWorld{here: 3, links: 2, totem: coefficient, ha: "armed", pause: 3 * time.Second}, Bad, LimitPause},
 		"host pauses for 1 s":                    {measuredWorld{here: 3, links: 2, totem: coefficient, ha: "armed", pause: time.Second}, Change, LimitPause},
@@ -52,7 +52,7 @@ func TestCheck(t *testing.T) {
 		"no answers":                             {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "armed", silent: true}, Unknown, ""},
 		"a planned site, clean":                  {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "disarmed", length: 2 * time.Hour, interval: time.Second}, Good, ""},
 		"a planned site, too little measured":    {measuredWorld{here: 3, away: 3, device: true, links: 2, totem: coefficient, ha: "armed"}, Unknown, ""},
-		"a blackout of two seconds in two hours": {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "disarmed", length: 2 * time.Hour, interval: 100 * time.Millisecond, blackout: 2 * time.Second}, Change, LimitLoss},
+		"a blackout of two seconds in two hours": {measuredWorld{here: 2, away: 2, device: true, links: 2, totem: coefficient, ha: "disarmed", length: 2 * time.Hour, interval: 100 * time.Millisecond, blackout: 2 * time.Second}, Bad, LimitLoss},
 	} {
 		t.Run(name, func(t *testing.T) {
 			begin := time.Now()

@@ -131,9 +131,9 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 }
 
 // forbidsLongerToken reports whether a link of a record, which may be nil, loses packets. A longer token helps against late
-// packets. On a lossy link it makes each stall longer, and so brings a fence closer.
+// packets and short outages. On a lossy link it makes each stall longer, and so brings a fence closer.
 func (r *record) forbidsLongerToken() bool {
-	return r != nil && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= highLoss })
+	return r != nil && !r.onlyGaps && slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= highLoss })
 }
 
 // timers returns other settings of Corosync's timers, the cheapest first. A longer token delays every new membership.

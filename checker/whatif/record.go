@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/forecast"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -76,6 +77,9 @@ type record struct {
 	busy     []trace.Stretch // in which packets were lost or late: only these are simulated
 	measured time.Duration   // the part of Length in which the author's agent ran
 	usual    paths           // median delay of each path, without loss
+
+	// onlyGaps says that the links lose packets only in short outages, and next to none in between.
+	onlyGaps bool
 }
 
 func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
@@ -117,7 +121,15 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 		r.Links = append(r.Links, worst[l.Number])
 	}
 	r.busy = r.disturbances()
+	r.onlyGaps = r.forbidsLongerToken() && !losesBetweenGaps(&copied)
 	return r, nil
+}
+
+// losesBetweenGaps reports whether a path has had a high packet loss outside of its outages.
+func losesBetweenGaps(t *trace.Trace) bool {
+	return slices.ContainsFunc(period.Of(t).Courses, func(c *period.Course) bool {
+		return slices.ContainsFunc(c.Periods(), func(p period.Period) bool { return p.Condition.Is(period.Lossy) && p.Loss().Ratio() >= highLoss/2 })
+	})
 }
 
 // unattended counts the slots in which no path is known, as while the author of the trace reboots.
