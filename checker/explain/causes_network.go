@@ -54,7 +54,7 @@ var (
 		changeMark + "and until the path is repaired, set totem.knet_mtu in corosync.conf to the largest ping that passes, or less",
 	}
 	knetUnknown = []string{"the version of libknet on each node (dpkg -l 'libknet1*', rpm -q libknet1)"}
-	knetUpdate  = "install the newest libknet and Corosync on all nodes. That restarts Corosync, so keep to this order: {restartOneAtATime}"
+	knetUpdate  = "install the newest libknet and Corosync on all nodes, in this order because the update restarts Corosync: {restartOneAtATime}"
 )
 
 // ringSymptoms are faults that Corosync and libknet report. A failure of the network or of a node causes them, too.

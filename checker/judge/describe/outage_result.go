@@ -69,7 +69,10 @@ func quorumIsUncounted(f *facts.Facts, explained bool) bool {
 
 	result := facts.ResultOfCut(f)
 
-	return result == "" || result == outage.ResultUnsettled || len(f.Split.Undecided) > 0
+	// A side without quorum, or with a forced one, counts its own time.
+	othersUnknown := result == outage.ResultRuns && len(f.Split.Undecided) > 0
+
+	return result == "" || result == outage.ResultUnsettled || othersUnknown
 }
 
 // noteSideResult copies the quorum result of this node's side to an entry, unless an open one has it already.
