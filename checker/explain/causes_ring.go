@@ -34,7 +34,7 @@ var unsettled = &cause{
 	unknown: []string{"which node or path disturbs the ring: the logs of all nodes show it, also of those that are no members"},
 	advice: []string{
 		compareLinks + "; stop Corosync on a node that is no member, and see whether the ring settles " +
-			"(shut down its HA guests first, because it will be fenced)",
+			"(if that node has HA guests, it will be fenced, so shut them down first)",
 		"measure both directions of all paths: run 'quorumwatch check' on a node",
 	},
 }
