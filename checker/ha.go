@@ -79,6 +79,9 @@ type ResetCost struct {
 	// Conditional says that no node is known to keep quorum, without which HA restarts nothing.
 	Conditional bool `json:"conditional,omitempty"`
 
+	// OthersUnarmed says that the quorum of other nodes is unknown, but that HA is not armed on any of them.
+	OthersUnarmed bool `json:"others_unarmed,omitempty"`
+
 	// Short counts further HA services that HA starts, but perhaps on a node with too little memory.
 	Short int `json:"short_of_memory,omitempty"`
 

@@ -50,7 +50,7 @@ func ResetsOf(o *checker.Outcome) Resets {
 		return ResetsUnknown
 	case len(o.ResetCost.Resets) > 0:
 		return ResetsExpected
-	case len(o.Undecided) > 0:
+	case len(o.Undecided) > 0 && !o.ResetCost.OthersUnarmed:
 		return ResetsUndecided
 	}
 

@@ -78,7 +78,7 @@ type record struct {
 	measured time.Duration   // the part of Length in which the author's agent ran
 	usual    paths           // median delay of each path, without loss
 
-	// onlyGaps says that the links lose packets only in short outages, and next to none in between.
+	// onlyGaps says that the links lose packets only in occasional short outages, and next to none in between.
 	onlyGaps bool
 }
 
@@ -121,7 +121,10 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 		r.Links = append(r.Links, worst[l.Number])
 	}
 	r.busy = r.disturbances()
-	r.onlyGaps = r.forbidsLongerToken() && !losesBetweenGaps(&copied)
+
+	rare := !slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= hopelessLoss })
+	r.onlyGaps = rare && r.forbidsLongerToken() && !losesBetweenGaps(&copied)
+
 	return r, nil
 }
 

@@ -19,7 +19,12 @@ const maxNames = 20
 // addResets adds to an Outcome the nodes that reset, and those that may.
 func (m *haState) addResets(o *checker.Outcome, f *Facts, fences []nodeFence) {
 	if len(o.Loses) > 0 {
+		mayBeArmed := func(n checker.NodeRef) bool {
+			return !slices.ContainsFunc(fences, func(x nodeFence) bool { return x.out.Node == n.Name && x.out.Armed == checker.No })
+		}
+
 		o.ResetCost = m.resetCost(f, fences)
+		o.ResetCost.OthersUnarmed = len(o.Undecided) > 0 && !slices.ContainsFunc(o.Undecided, mayBeArmed)
 		if len(o.ResetCost.Resets) > 0 {
 			o.SetEffect(format.Textf("%s; %s", o.Effect, *o.ResetCost))
 		}

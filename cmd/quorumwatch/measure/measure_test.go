@@ -156,7 +156,7 @@ func TestRuns(t *testing.T) {
 		"clean, at one place":  {faults{nodes: []string{"a1", "a2", "a3"}, links: 2}, whatif.Good, ""},
 		"clean, stretched":     {faults{nodes: four, links: 2, device: true, out: ms(2), back: ms(2)}, whatif.Unknown, ""},
 		"burst, clean":         {faults{nodes: four, links: 2, device: true, burst: true, out: ms(2), back: ms(2)}, whatif.Unknown, ""},
-		"burst, 40 ms":         {faults{nodes: four, links: 2, device: true, burst: true, out: ms(40), back: ms(40)}, whatif.Unknown, whatif.LimitDelay},
+		"burst, 40 ms":         {faults{nodes: four, links: 2, device: true, burst: true, out: ms(40), back: ms(40)}, whatif.Change, whatif.LimitDelay},
 		"burst, 1 % loss":      {faults{nodes: two, links: 1, burst: true, out: lossy(0.005), back: lossy(0.005)}, whatif.Bad, whatif.LimitLoss},
 		"burst, 10 % loss":     {faults{nodes: two, links: 1, burst: true, out: lossy(0.05), back: lossy(0.05)}, whatif.Bad, whatif.LimitLoss},
 		"burst, no loss":       {faults{nodes: two, links: 1, burst: true, out: lossy(0), back: lossy(0)}, whatif.Unknown, whatif.LimitVotes},
