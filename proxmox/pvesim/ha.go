@@ -118,7 +118,7 @@ func (c *Cluster) stepLRM(n *node) {
 	switch {
 	case d.mode == "active" && n.db.disarm != "":
 		d.mode = "disarm"
-	case d.mode == "disarm" && n.db.disarm == "":
+	case d.mode == "disarm" && n.db.disarm == "" && !c.muted: // In a replay, the lines of the real LRM say when it is armed again.
 		d.mode = "active"
 	}
 

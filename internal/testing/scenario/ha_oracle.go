@@ -277,6 +277,11 @@ func (o *haOracle) checkClosing(r trueReset, messages []Message) {
 // checkRecords compares the resets that an agent has recorded with the true ones.
 func (o *haOracle) checkRecords(agent uint32) {
 	report := o.world.Report(agent)
+	if report == nil {
+		o.violate("the agent of %s does not run", o.name(agent))
+		return
+	}
+
 	var records []outage.Reset
 	for _, i := range slices.Concat(report.Incidents, report.Past) {
 		for _, r := range i.Resets {
