@@ -20,6 +20,9 @@ const maxNames = 20
 func (m *haState) addResets(o *checker.Outcome, f *Facts, fences []nodeFence) {
 	if len(o.Loses) > 0 {
 		mayBeArmed := func(n checker.NodeRef) bool {
+			if len(fences) == 0 { // This is a cluster without Proxmox VE, or HA knows no node.
+				return !f.In.NoWatchdog
+			}
 			return !slices.ContainsFunc(fences, func(x nodeFence) bool { return x.out.Node == n.Name && x.out.Armed == checker.No })
 		}
 
