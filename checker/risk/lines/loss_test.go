@@ -27,3 +27,27 @@ func TestLossOutlastsBackup(t *testing.T) {
 		}
 	}
 }
+
+// TestLossEndsWithItsQueue: a link loses packets only while its queue is full, or nearly so. After the repair, the average
+// of that time and the sound time since is no fault of the link.
+func TestLossEndsWithItsQueue(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	l := twoLossyLinks(1, 0)
+	analysisAt := analysesOf(t, l, func(at time.Duration) simnet.Link {
+		switch {
+		case at < time.Minute || at > 4*time.Minute:
+			return l.At(at)
+		case at%(4*time.Second) > 3*time.Second: // The queue drains in part.
+			return simnet.Link{Loss: 0.15, Delay: 20 * time.Millisecond}
+		}
+		return simnet.Link{Loss: 0.15, Delay: 150 * time.Millisecond}
+	})
+
+	for at := 5 * time.Minute; at <= l.Lasts; at += time.Minute {
+		if line := analysisAt(at).Line; line != nil && line.Loss.Lost > 0 {
+			t.Errorf("after %v the link loses %.1f %%", at, 100*line.Loss.Ratio())
+		}
+	}
+}

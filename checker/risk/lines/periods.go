@@ -19,8 +19,8 @@ func (c counter) course(path trace.Path) *period.Course {
 
 func (c counter) slotOf(at time.Time) int { return c.record.SlotOf(at.Sub(c.record.Start)) }
 
-// steadySince returns the slot since which a path has had its loss. That goes on through a full queue: a backup must not seem
-// to end the loss of its line.
+// steadySince returns the slot since which a path has had its loss. That goes on through a full queue if the path has the same
+// loss on both sides of it: a backup must not seem to end the loss of its line.
 func (c counter) steadySince(path trace.Path) (since int) {
 	var later period.Count
 	afterQueue := false
@@ -28,7 +28,14 @@ func (c counter) steadySince(path trace.Path) (since int) {
 		switch {
 		case p.Condition.Is(period.Lossy) && c.queuedIn(path, &p):
 			afterQueue = true
+
+			// The path has been sound since the queue. What it lost in the queue says nothing about the present.
+			if later.Sent > 0 && later.Lost < leastLost {
+				continue
+			}
 		case later.Sent > 0 && (!afterQueue || later.Differs(p.Loss())):
+			return since
+		case later.Sent > 0 && later.Plus(p.Loss()).Lost < leastLost: // It was sound before the queue, too.
 			return since
 		default:
 			later, afterQueue = later.Plus(p.Loss()), false
