@@ -26,8 +26,8 @@ const (
 	// An agent that has run for freshWithin must have a report that is no older.
 	freshWithin = 2 * time.Second
 
-	// No case with a Tail ends sooner than this after its last fault. A message may still be waiting.
-	shortestTail = 45 * time.Second
+	// A case with a Tail goes on for this long after all is well again. A message may be waiting, or a fault may seem to return.
+	watchedFor = 90 * time.Second
 )
 
 // Play plays a case to whole agents in simulated time.
@@ -71,6 +71,8 @@ type recorder struct {
 	record *Record
 	oracle *agree.Oracle
 	seen   []sighting // by node, from 1
+
+	unwellAt time.Duration // This is the last time at which a fault lasted, an alert was open, or a node was not Safe.
 }
 
 // playAll plays the rest of the case, and calls atTick after each tick.
@@ -180,7 +182,11 @@ func (p *recorder) done() bool {
 	}
 
 	unsafe := func(s sighting) bool { return s.state != checker.Safe }
-	return after >= shortestTail && len(open(p.sent())) == 0 && !slices.ContainsFunc(p.seen, unsafe)
+	if after < 0 || len(open(p.sent())) > 0 || slices.ContainsFunc(p.seen, unsafe) {
+		p.unwellAt = p.Now()
+	}
+
+	return p.Now()-p.unwellAt >= watchedFor
 }
 
 func (p *recorder) look() {
