@@ -56,7 +56,7 @@ type Case struct {
 	// BootAfter is how long a node that is fenced takes to boot. Zero means that it stays off.
 	BootAfter time.Duration
 
-	// Tail is how long the agents get after the last fault to end their alerts. The case ends as soon as they have.
+	// Tail is how long the agents get after the last fault to end their alerts. The case ends 90 s after they have, if that is sooner.
 	Tail time.Duration
 
 	withoutAgents bool // Only Corosync and HA are played.

@@ -5,7 +5,7 @@
 //
 // Generate makes a Case from a seed, and seeds that follow each other go through all kinds: harmless lines, planned work,
 // slow faults, stalls, and cuts with and without fences. A case is plain data, and prints as one line. It lasts minutes,
-// and ends when its alerts have, or with its Tail. Stories are cases that are written out, for the tests of each commit.
+// and ends 90 s after its alerts have, or with its Tail. Stories are cases that are written out, for the tests of each commit.
 // OpenCases are written out, too, and join every run that chooses neither kinds nor a seed.
 //
 // Each case is played a second time with agents that are starved: all stand still for 0.2 s of each second.
