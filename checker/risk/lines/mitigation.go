@@ -110,7 +110,9 @@ func (a faultProfile) search(in Input, sim simulator) remedy {
 	}
 
 	endsLoss := a.lossTest(sim)
-	ends := func(changed simulator) bool { return a.endsInterruptions(changed, fewLosses) && endsLoss(changed) }
+	ends := func(changed simulator) bool {
+		return a.endsInterruptions(changed, fewLosses) && a.passesRetest(changed) && endsLoss(changed)
+	}
 	stillEnds := func(changed simulator) bool { return a.endsRecordedInterruptions(changed) && endsLoss(changed) }
 	withTimers := func(c model.Cluster) simulator { return sim.with(c.WithGuests(guestsOf(sim.cluster))) }
 
@@ -268,16 +270,25 @@ func (a faultProfile) endsRecordedInterruptions(changed simulator) bool {
 
 // endsInterruptions reports whether other timers mitigate the interruptions.
 func (a faultProfile) endsInterruptions(changed simulator, allowed allowance) bool {
-	rng := rand.New(rand.NewPCG(1, 1))
+	return a.passesTrials(changed, rand.New(rand.NewPCG(1, 1)), unmitigatedLosses, allowed)
+}
 
+// passesRetest repeats a test with other trials. Among several settings, one that prevents only three token losses in four
+// can pass the first test by chance. The allowance is wider, so that chance does not reject a setting that helps.
+func (a faultProfile) passesRetest(changed simulator) bool {
+	return a.passesTrials(changed, rand.New(rand.NewPCG(2, 1)), 2*unmitigatedLosses, someLosses)
+}
+
+// passesTrials runs other timers into the interruptions, until the present timers would have lost the token enough times.
+func (a faultProfile) passesTrials(changed simulator, rng *rand.Rand, enough float64, allowed allowance) bool {
 	var without, losses float64
-	for n := 0; len(a.interruptions) > 0 && without < unmitigatedLosses && n < maxTrials && changed.rest(); n++ {
+	for n := 0; len(a.interruptions) > 0 && without < enough && n < maxTrials && changed.rest(); n++ {
 		x := a.interruptions[n%len(a.interruptions)]
 		without += x.chance()
 		if x.withHeadroom().replay(changed, a.slot).costsToken(rng) {
 			losses++
 		}
-		if losses > allowed(unmitigatedLosses) {
+		if losses > allowed(enough) {
 			return false
 		}
 	}

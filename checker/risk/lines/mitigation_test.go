@@ -16,6 +16,8 @@ import (
 )
 
 // TestOneMitigationIsEnough: with the first setting for a line that has gaps or stalls, and perhaps some loss, the analysis asks for no second one.
+// A longer token timeout ends the cost of stalls. It only lowers that of gaps, because knet takes a link down for one lost ping.
+// So gaps get either no setting, or one that prevents seven token losses in eight.
 func TestOneMitigationIsEnough(t *testing.T) {
 	tier.Long(t)
 	tier.NoRace(t)
@@ -34,7 +36,7 @@ func TestOneMitigationIsEnough(t *testing.T) {
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("%v every %v, holds %v, loss %v, %v away", l.Length, l.Every, holds, l.Loss, l.Distance)
-			expectOneMitigation(t, l, regularInterruptions(l, holds))
+			expectOneMitigation(t, l, regularInterruptions(l, holds), holds)
 		})
 	}
 }
@@ -54,7 +56,7 @@ func regularInterruptions(l slowfault.Line, holds bool) pathState {
 	}
 }
 
-func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState) {
+func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState, mustEnd bool) {
 	cluster, err := whatif.ReadCluster("corosync.conf", []byte(l.Cluster.Conf()), nil, "")
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +64,10 @@ func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState) {
 
 	before := analysesWith(cluster, l, stateAt, nil)(l.Lasts)
 	if before.Mitigation == nil {
-		t.Fatalf("no cure for %+v", before.Line)
+		if mustEnd || !before.Line.Hurts() {
+			t.Errorf("no cure for %+v", before.Line)
+		}
+		return
 	}
 	t.Logf("%v, cure %q", before.Line.TokenLoss, before.Mitigation.Set)
 
@@ -70,7 +75,9 @@ func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after := analysesWith(mitigated, l, stateAt, nil)(l.Lasts); after.Line.Hurts() {
+
+	after := analysesWith(mitigated, l, stateAt, nil)(l.Lasts)
+	if after.Line.Hurts() && (mustEnd || after.Mitigation != nil || 8*after.Line.TokenLoss.PerHour > before.Line.TokenLoss.PerHour) {
 		t.Errorf("the line still costs the token %v; the next cure is %v", after.Line.TokenLoss, after.Mitigation)
 	}
 }
