@@ -42,13 +42,13 @@ func (in InstructionWords) withMitigation(w Wording) Wording {
 		return w.mind("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
 	}
 	if len(in.Absent) > 0 { // A node that is off would return with the old file, and its Corosync would refuse to run.
-		return w.then("a setting can tolerate this, but corosync.conf must not change while a node is missing: first bring %s back", ListNodes(in.Absent))
+		return w.then("a setting can limit the damage, but corosync.conf must not change while a node is missing: first bring %s back", ListNodes(in.Absent))
 	}
 	if in.Cure == nil {
 		return w
 	}
 
-	return w.then("if you cannot repair it today, let Corosync tolerate it. This prints the commands").run("quorumwatch advise").
+	return w.then("if you cannot repair it today, limit the damage with a setting. This prints the commands").run("quorumwatch advise").
 		help("They %s", format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore))
 }
 

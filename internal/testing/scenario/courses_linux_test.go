@@ -92,7 +92,7 @@ func slowCourses() []course {
 				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.008})}
 			},
 			work: []agentWork{{0, 3, labscenario.Stop}},
-			says: `loses .*packets(?s:.*)tolerate it`, never: `is down|cut off`, most: 1,
+			says: `loses .*packets(?s:.*)Find the port`, never: `is down|cut off|setting`, most: 1,
 		},
 		{
 			name: "two losses", sites: []int{3, 2}, lasts: 60 * time.Second,
@@ -149,7 +149,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("line", impair.Rule{Both: true, Loss: 0.015})}
 			},
-			says: `loses (?s:.*)tolerate it`, never: `cut off`, most: 3,
+			says: `loses (?s:.*)Find the port`, never: `cut off|setting`, most: 3,
 		},
 		{
 			name: "a cable loses", sites: []int{2, 2}, lasts: 45 * time.Second,
@@ -191,7 +191,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{dead, between("line", impair.Rule{Both: true, Loss: 0.03})}
 			},
-			says: `loses (?s:.*)first bring a1 back`, never: `nothing passes|network of a2|tolerate it`, most: 5,
+			says: `loses (?s:.*)Find the port`, never: `nothing passes|network of a2|setting`, most: 5,
 		},
 		{
 			name: "queues in turn", sites: []int{3}, lasts: 190 * time.Second,
@@ -218,7 +218,7 @@ func slowCourses() []course {
 		{
 			name: "loss in one direction", sites: []int{2, 2}, lasts: 50 * time.Second,
 			rules: func(time.Duration) []impair.Rule { return []impair.Rule{between("line", impair.Rule{Loss: 0.06})} },
-			says:  `network between .* loses (?s:.*)tolerate it`, never: `cut off`, most: 1,
+			says:  `network between .* loses (?s:.*)Find the port`, never: `cut off|setting`, most: 1,
 		},
 		{ // The model gives each of these stalls about 1 % to cost the token, so they may get a warning.
 			name: "frequent stalls", sites: []int{2, 1}, lasts: 200 * time.Second,
