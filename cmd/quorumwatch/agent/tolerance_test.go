@@ -37,14 +37,16 @@ func (w badLineWorld) change(set ...string) {
 func TestWarningOffersDisarming(t *testing.T) {
 	tier.Nightly(t)
 
-	for _, links := range [][]simnet.Link{{jittery(0.13)}, {{}, jittery(0.4)}} {
-		inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
-			w.lines(45*time.Second, links...)
+	for name, links := range map[string][]simnet.Link{"link 0": {jittery(0.13)}, "link 1": {{}, jittery(0.4)}} {
+		t.Run(name, func(t *testing.T) {
+			inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
+				w.lines(45*time.Second, links...)
 
-			m := w.sent("may be fenced")
-			if m == nil || !strings.Contains(m.Text, "disarm HA") || strings.Contains(m.Text, "quorumwatch advise") || view.Mitigable(w.Report(3)) != nil {
-				t.Errorf("%+v: the warning is %+v", links, m)
-			}
+				m := w.sent("may be fenced")
+				if m == nil || !strings.Contains(m.Text, "disarm HA") || strings.Contains(m.Text, "quorumwatch advise") || view.Mitigable(w.Report(3)) != nil {
+					t.Errorf("%+v: the warning is %+v", links, m)
+				}
+			})
 		})
 	}
 }
