@@ -24,6 +24,7 @@ type Feed struct {
 	Reader  Reader
 	Every   time.Duration // between the starts of two readings; zero: 2 s for files, 10 s for the API
 	Timeout time.Duration // of one reading; zero: 2 s for files, 20 s for the API
+	Rand    *rand.Rand    // varies the time between two readings, for a simulation; nil: random
 }
 
 // Reader reads one source. proxmox/pmxcfs and proxmox/api have one each.
@@ -55,6 +56,9 @@ func NewFollower(feeds ...Feed) *Follower {
 		}
 		if f.feeds[i].Timeout <= 0 {
 			f.feeds[i].Timeout = timeout
+		}
+		if f.feeds[i].Rand == nil {
+			f.feeds[i].Rand = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 		}
 	}
 	f.latest.Store(&Snapshot{})
@@ -124,7 +128,7 @@ func (d Feed) follow(ctx context.Context, number int, readings chan<- reading) {
 		if got.Known(PartMembers) || got.Known(PartQuorum) || got.Known(PartWatchdog) { // a countdown needs every reading
 			pause = d.Every
 		}
-		jittered := time.Duration(float64(pause) * (0.9 + 0.2*rand.Float64())) // prevents agents from sending requests at the same time
+		jittered := time.Duration(float64(pause) * (0.9 + 0.2*d.Rand.Float64())) // prevents agents from sending requests at the same time
 		select {
 		case <-time.After(time.Until(started.Add(jittered))):
 		case <-ctx.Done():

@@ -62,10 +62,37 @@ type fate struct {
 type pipe struct {
 	link   Link
 	script func(since time.Duration) Link
-	rng    *rand.Rand
+	seed   uint64
 	bad    bool
 	last   time.Time // newest arrival, to keep the order
 	left   time.Time // newest departure from the sender's queue, for the same
+
+	// These are the datagrams of the newest instant.
+	sentAt time.Duration
+	sent   []datagram
+}
+
+// datagram has what distinguishes the datagrams of one instant in a pipe.
+type datagram struct{ from, to, size uint16 }
+
+// chance returns the random numbers of one datagram. They depend on its time, ports and size, and not on the datagrams
+// before it. So a sender that adds a packet, or sends two in another order, loses the same ones as before.
+func (p *pipe) chance(since time.Duration, d datagram) rand.PCG {
+	if since != p.sentAt {
+		p.sentAt, p.sent = since, p.sent[:0]
+	}
+
+	var equal uint64
+	for _, earlier := range p.sent {
+		if earlier == d {
+			equal++
+		}
+	}
+	p.sent = append(p.sent, d)
+
+	// The streams of similar seeds are related, so each part of the seed is scrambled by a generator of its own.
+	scrambled := func(n uint64) uint64 { return rand.NewPCG(p.seed, n).Uint64() }
+	return *rand.NewPCG(scrambled(uint64(since)), scrambled(uint64(d.from)<<48|uint64(d.to)<<32|uint64(d.size)<<16|equal))
 }
 
 // rules returns the Link in effect at a time since New.
@@ -83,9 +110,10 @@ func (p *pipe) judge(now time.Time, since time.Duration, size int, from, to uint
 	if l.Flow != nil && !l.Flow(from, to) {
 		l.Loss, l.Bursts, l.Down = 0, Bursts{}, false
 	}
-	var draw [7]float64
+	random := p.chance(since, datagram{from, to, uint16(size)})
+	var draw [8]float64
 	for i := range draw {
-		draw[i] = p.rng.Float64()
+		draw[i] = float64(random.Uint64()>>11) / (1 << 53)
 	}
 	if p.bad {
 		p.bad = draw[0] >= l.Bursts.Leave
@@ -125,7 +153,7 @@ func (p *pipe) judge(now time.Time, since time.Duration, size int, from, to uint
 		f.copies, f.at[1] = 2, at
 	}
 	if draw[6] < l.Corrupt {
-		f.flip = p.rng.IntN(8 * max(size-28, 1))
+		f.flip = int(draw[7] * float64(8*max(size-28, 1)))
 	}
 	return f
 }

@@ -122,7 +122,7 @@ func (n *Net) inject(to netip.AddrPort, it item) bool {
 // Since returns the time between New and at, as passed to scripts.
 func (n *Net) Since(at time.Time) time.Duration { return at.Sub(n.start) }
 
-// pipe returns the state of one direction. Each direction has its own random stream, so that other traffic does not
+// pipe returns the state of one direction. Each direction has its own seed, so that other traffic does not
 // change it.
 func (n *Net) pipe(from, to netip.Addr) *pipe {
 	k := [2]netip.Addr{from, to}
@@ -133,7 +133,7 @@ func (n *Net) pipe(from, to netip.Addr) *pipe {
 	a, b := from.As16(), to.As16()
 	h.Write(a[:])
 	h.Write(b[:])
-	p := &pipe{rng: rand.New(rand.NewPCG(n.seed, h.Sum64()))}
+	p := &pipe{seed: rand.NewPCG(n.seed, h.Sum64()).Uint64()}
 	n.pipes[k] = p
 	return p
 }

@@ -86,7 +86,7 @@ func New(c Config) *Agent {
 func newAgent(c Config, o *outer) *Agent {
 	a := &Agent{config: c, reports: newReports(), state: statedir.New(c.StateDir, host.ReadPatiently)}
 	a.history = history.New(a.state.File(HistoryFile))
-	a.livenessChecker = newLivenessChecker(c.Log)
+	a.livenessChecker = newLivenessChecker(c.Log, c.Hold)
 	a.silences = newSilences(c.Log)
 	a.rehearsals = &rehearsals{state: a.state}
 

@@ -19,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
+	"github.com/quorumwatch/quorumwatch/internal/testing/turns"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/stamp"
 )
@@ -34,6 +35,7 @@ const (
 // cluster has five whole agents in a bubble: nodes a1, a2, b1, b2 and w1, a simulated network, and simulated daemons.
 type cluster struct {
 	t      *testing.T
+	turns  *turns.Order
 	net    *simnet.Net
 	driver *sim.Driver
 	conf   *corosync.Config
@@ -119,11 +121,11 @@ func newCluster(t *testing.T, links int) *cluster {
 
 // newClusterOf returns the cluster of a corosync.conf.
 func newClusterOf(t *testing.T, text string) *cluster {
-	c := &cluster{t: t, nodes: map[string]*node{}, dead: map[direction]bool{}, dir: t.TempDir(), random: rand.New(rand.NewPCG(5, 6))}
+	c := &cluster{t: t, turns: turns.Start(t), nodes: map[string]*node{}, dead: map[direction]bool{}, dir: t.TempDir(), random: rand.New(rand.NewPCG(5, 6))}
 
 	random := rand.New(rand.NewPCG(3, 4))
 	simulated, err := simulation.New(simulation.Config{
-		Conf: text, ConfFile: "corosync.conf", Seed: 1,
+		Conf: text, ConfFile: "corosync.conf", Seed: 1, Turn: c.turns.Take,
 		Path:    func(from, to uint32, link int, _ time.Duration) simnet.Link { return c.link(direction{from, to, link}) },
 		Daemons: sim.Config{Software: "3.1.10-pve3", Traffic: time.Second, Seed: random.Uint64(), Path: c.daemonPath(random)},
 	})
@@ -165,7 +167,10 @@ func (n *node) rebuild() { n.Agent = agent.New(n.config) }
 func (c *cluster) start(n *node) {
 	ctx, stop := context.WithCancel(c.t.Context())
 	n.stop, n.ended = stop, make(chan error, 1)
-	go func() { n.ended <- n.Run(ctx) }()
+	go func() {
+		c.turns.Take(n.id, "start")
+		n.ended <- n.Run(ctx)
+	}()
 }
 
 // link returns the current state of a path, for probes and for the daemons' packets.
@@ -205,7 +210,7 @@ func (c *cluster) cut(as, bs string, link int, dead bool) {
 // pass lets time pass.
 func (c *cluster) pass(d time.Duration) {
 	time.Sleep(d) // a bubble's time
-	synctest.Wait()
+	c.turns.Settle()
 }
 
 // watch lets time pass, and calls look with the report of every node every 25 ms.

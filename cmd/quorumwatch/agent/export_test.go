@@ -32,8 +32,14 @@ func (a *Agent) SetRival(is bool) { a.judge.role.rival.Store(is) }
 // Modelled is the cluster of the margin and the forecast.
 func (a *Agent) Modelled() *model.Cluster { return a.judge.ring.margin.Model() }
 
-// SetHold sets a function that each task calls before a piece of work. It must be set before Run.
-func (a *Agent) SetHold(hold func(task string)) { a.livenessChecker.hold = hold }
+// SetHold adds a function that each task calls before a piece of work, and before Config.Hold. It must be set before Run.
+func (a *Agent) SetHold(hold func(task string)) {
+	a.livenessChecker.hold = func(task string) {
+		if hold(task); a.config.Hold != nil {
+			a.config.Hold(task)
+		}
+	}
+}
 
 // Alive reports whether the agent would feed systemd's watchdog now.
 func (a *Agent) Alive() bool {

@@ -127,6 +127,7 @@ func (j *judgeTask) run(ctx context.Context, liveness *liveness) error {
 			trouble = p.Trouble()
 		}
 
+		j.hurry.clear() // This step serves all who have asked so far.
 		now := time.Now()
 		j.step(now)
 

@@ -31,13 +31,13 @@ type livenessChecker struct {
 type livenessTable struct {
 	all   sync.Map // It maps the name of a task to its *liveness.
 	stuck atomic.Pointer[[]checker.StuckTask]
-	hold  func(task string) // Tests make tasks hang with it.
+	hold  func(task string) // See Config.Hold.
 	log   zerolog.Logger
 	begun time.Time // The ticks of all tasks are counted from then.
 }
 
-func newLivenessChecker(log zerolog.Logger) *livenessChecker {
-	return &livenessChecker{livenessTable: &livenessTable{log: log, begun: time.Now()}}
+func newLivenessChecker(log zerolog.Logger, hold func(task string)) *livenessChecker {
+	return &livenessChecker{livenessTable: &livenessTable{log: log, hold: hold, begun: time.Now()}}
 }
 
 // below returns the same liveness for tasks whose names get a prefix.

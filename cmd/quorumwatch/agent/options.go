@@ -68,6 +68,10 @@ type Config struct {
 
 	// SkipTolerance leaves Report.Tolerance out. It saves each simulated agent about a second of CPU time.
 	SkipTolerance bool
+
+	// Hold is called before each piece of work of a task that has a liveness. A simulation puts the tasks in a fixed
+	// order with it. It may be nil.
+	Hold func(task string)
 }
 
 // Trace configures the record of the paths.
@@ -85,6 +89,9 @@ type Probe struct {
 
 	// Wall is the clock for the timestamps in probes and in the history, and never measures time. With nil it is time.Now.
 	Wall func() time.Time
+
+	// Seed fixes the session and sequence numbers of a simulated node. With zero they are random.
+	Seed uint64
 }
 
 // besideAgent reports whether another agent on this host may have the port for probes.

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -62,6 +63,9 @@ func (p *probes) setTargets(key stamp.Master, targets []probe.Target, tune func(
 	}
 	if p.config.besideAgent() { // That agent may use the ports of the other flows.
 		c.Flows = 1
+	}
+	if p.config.Seed != 0 {
+		c.Rand = rand.New(rand.NewPCG(p.config.Seed, uint64(time.Now().UnixNano()))) // Each start has other numbers.
 	}
 	tune(&c)
 

@@ -65,6 +65,14 @@ func (s signal) raise() {
 	}
 }
 
+// clear takes back a signal that has been raised.
+func (s signal) clear() {
+	select {
+	case <-s:
+	default:
+	}
+}
+
 // pause waits, and reports whether ctx is still valid afterwards.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {

@@ -28,7 +28,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
 )
 
@@ -49,6 +48,9 @@ type Config struct {
 
 	// Listening, if set, is called with each address at which the web page has become available.
 	Listening func(net.Addr)
+
+	// Turn is for tests: see simulation.Config.
+	Turn func(node uint32, task string)
 }
 
 // Demo is a simulated cluster. It does nothing until Run.
@@ -79,7 +81,7 @@ func New(c Config) (*Demo, error) {
 
 	rules := map[direction]func(time.Duration) simnet.Link{}
 	cluster, err := simulation.New(simulation.Config{
-		Conf: string(stage.conf), ConfFile: confFile, Seed: 1, Step: 50 * time.Millisecond,
+		Conf: string(stage.conf), ConfFile: confFile, Seed: 1, Turn: c.Turn, Step: 50 * time.Millisecond,
 		Proxmox: newProxmox(conf.Nodes, &stage), BootAfter: bootTime,
 		Daemons: sim.Config{Software: "simulated", Traffic: model.Cluster{}.Traffic().Every, Seed: 1},
 		Path: func(from, to uint32, link int, since time.Duration) simnet.Link {
@@ -146,7 +148,7 @@ func (d *Demo) configure(n *simulation.Node) {
 	n.Prepare = func(c *agent.Config) {
 		c.SkipTolerance = n != d.shown
 		files := pmxcfs.New(d.cluster.Proxmox.Host(n.ID))
-		c.Proxmox = proxmox.NewFollower(proxmox.Feed{Reader: &pve{files, d.cluster.Conf().Nodes, &d.stage}})
+		c.Proxmox = n.Follow(&pve{files, d.cluster.Conf().Nodes, &d.stage})
 	}
 
 	// Each link, the device's path and the guests have a port of their own.

@@ -33,15 +33,9 @@ func deviceScenes() script {
 
 // playDevice applies the script to the paths to the quorum device until ctx ends.
 func (d *Demo) playDevice(ctx context.Context) error {
-	for {
-		lasts := d.setDevicePaths()
-
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(lasts):
-		}
+	for d.pause(ctx, d.setDevicePaths()) {
 	}
+	return nil
 }
 
 // setDevicePaths sets the paths of the present scene, and returns how long that still lasts.

@@ -117,11 +117,11 @@ func (t *tour) play(ctx context.Context, d *Demo) error {
 		}
 
 		for begun := time.Now(); s.until != nil && !s.until(d) && time.Since(begun) < patience; {
-			if !pause(ctx, time.Second) {
+			if !d.pause(ctx, time.Second) {
 				return nil
 			}
 		}
-		if !pause(ctx, s.stays) {
+		if !d.pause(ctx, s.stays) {
 			return nil
 		}
 	}
@@ -129,11 +129,12 @@ func (t *tour) play(ctx context.Context, d *Demo) error {
 }
 
 // pause waits, and reports whether ctx is still valid afterwards.
-func pause(ctx context.Context, d time.Duration) bool {
+func (d *Demo) pause(ctx context.Context, length time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false
-	case <-time.After(d):
+	case <-time.After(length):
+		d.cluster.TakeTurn("script")
 		return true
 	}
 }

@@ -37,7 +37,10 @@ type Config struct {
 	// Management returns the state of a path outside of Corosync's links. With nil, nothing answers there.
 	Management func(from uint32, to netip.Addr) ManagementPath
 
-	Seed uint64 // It decides which packets are lost.
+	Seed uint64 // It decides which packets are lost, and all else that is random in an agent.
+
+	// Turn is called by each task before it works. With that of internal/testing/turns, the Seed fixes a whole run. It may be nil.
+	Turn func(node uint32, task string)
 
 	// Daemons needs no Corosync and no Start. Without a Path of its own, it follows the one above.
 	Daemons sim.Config
@@ -142,12 +145,14 @@ func (c *Cluster) addNode(of corosync.Node) error {
 
 	n.Host = c.Net.Host(n.Name, own...)
 	daemon := c.Driver.Daemon(n.ID)
-	n.daemon = &stallingDaemon{Daemon: daemon, gate: &n.gate}
+	n.daemon = &stallingDaemon{Daemon: daemon, node: n}
 	n.Config = agent.Config{
-		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true,
+		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true, Hold: n.TakeTurn,
 		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
 		ReadConf:   func() (string, []byte, error) { return c.config.ConfFile, []byte(c.Text()), nil },
-		Probe:      agent.Probe{Network: n.Host, NewPacer: n.Host.NewPacer, Port: probe.DefaultPort, Wall: n.Host.Wall, Knock: c.knock(n.ID, daemon.Knock)},
+		Probe: agent.Probe{
+			Network: n.Host, NewPacer: n.newPacer, Port: probe.DefaultPort, Wall: n.Host.Wall, Knock: c.knock(n.ID, daemon.Knock), Seed: n.seed(),
+		},
 		Settings: agent.Settings{
 			Interval: probe.DefaultInterval, FullSize: probe.DefaultFullSize, FullSizeInterval: probe.DefaultFullInterval,
 
@@ -193,6 +198,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
+			c.TakeTurn("HA")
 			c.StepHA()
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/pmxcfs"
 )
 
@@ -60,7 +59,7 @@ func (n *Node) StartAgent() {
 	config := n.Config
 	if pve := n.cluster.Proxmox; pve != nil {
 		host := pve.Host(n.ID)
-		config.Proxmox, config.Journal = proxmox.NewFollower(proxmox.Feed{Reader: pmxcfs.New(host)}), host
+		config.Proxmox, config.Journal = n.Follow(pmxcfs.New(host)), host
 	}
 	if n.Prepare != nil {
 		n.Prepare(&config)
@@ -73,6 +72,7 @@ func (n *Node) StartAgent() {
 
 	n.running.Go(func() {
 		defer close(ended)
+		n.TakeTurn("start")
 		n.keepError(a.Run(ctx))
 	})
 }

@@ -42,7 +42,7 @@ const noticedAfter = 5 * time.Second
 // stallingDaemon is what an agent sees of a simulated Corosync that may stand still.
 type stallingDaemon struct {
 	*sim.Daemon
-	gate *gate
+	node *Node
 
 	mu     sync.Mutex
 	before corosync.Status  // It is the last one before the newest stall.
@@ -81,7 +81,10 @@ func (d *stallingDaemon) Status() corosync.Status {
 
 // Changed implements agent.Daemon. The judge calls it before each step, so this is where it stands still with its host.
 func (d *stallingDaemon) Changed() <-chan struct{} {
-	d.gate.pass(context.Background())
+	if d.node.Paused() {
+		d.node.AwaitContinue(context.Background())
+		d.node.TakeTurn("judge")
+	}
 	return d.Daemon.Changed()
 }
 

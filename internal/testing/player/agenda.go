@@ -19,15 +19,3 @@ func (p *Player) At(at time.Duration, do func()) {
 	k := sort.Search(len(p.agenda), func(k int) bool { return p.agenda[k].at > at })
 	p.agenda = slices.Insert(p.agenda, k, appointment{at, do})
 }
-
-// runUntil lets time pass, and keeps the appointments on the way.
-func (a *agenda) runUntil(start time.Time, until time.Duration) {
-	for len(*a) > 0 && (*a)[0].at <= until {
-		next := (*a)[0]
-		*a = (*a)[1:]
-
-		time.Sleep(time.Until(start.Add(next.at)))
-		next.do()
-	}
-	time.Sleep(time.Until(start.Add(until)))
-}

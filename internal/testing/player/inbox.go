@@ -47,7 +47,8 @@ func (receiver) String() string { return "webhook inbox" }
 
 // Notify implements alerts.Notifier.
 func (r receiver) Notify(ctx context.Context, n alerts.Notification) (thread string, err error) {
-	if r.node.AwaitContinue(ctx); !r.node.HasPower() {
+	r.node.AwaitContinue(ctx)
+	if r.node.TakeTurn("inbox"); !r.node.HasPower() {
 		return "", errors.New("no power")
 	}
 

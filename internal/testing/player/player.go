@@ -21,6 +21,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/simulation"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
+	"github.com/quorumwatch/quorumwatch/internal/testing/turns"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/proxmox/pvesim"
 )
@@ -50,6 +51,7 @@ type Player struct {
 	Inbox
 
 	config  Config
+	turns   *turns.Order
 	network atomic.Pointer[fault.Network]
 	planned []fault.Timed
 	agenda  agenda
@@ -64,7 +66,7 @@ const (
 // Play starts a cluster, and runs body beside it. It returns why the cluster could not start, or an agent has ended.
 func Play(t *testing.T, c Config, body func(*testing.T, *Player)) (err error) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &Player{config: c}
+		p := &Player{config: c, turns: turns.Start(t)}
 		if err = p.build(t.TempDir()); err != nil {
 			return
 		}
@@ -88,7 +90,7 @@ func (p *Player) build(dir string) (err error) {
 	c := p.config
 
 	config := simulation.Config{
-		Conf: c.Conf, ConfFile: confFile, Seed: c.Seed, BootAfter: c.BootAfter, Management: c.Management,
+		Conf: c.Conf, ConfFile: confFile, Seed: c.Seed, Turn: p.turns.Take, BootAfter: c.BootAfter, Management: c.Management,
 		Daemons: sim.Config{Software: cmp.Or(c.Corosync, defaultCorosync), Traffic: time.Second, Seed: c.Seed},
 		Path: func(from, to uint32, link int, now time.Duration) simnet.Link {
 			return p.network.Load().At(from, to, link, now)
@@ -117,8 +119,20 @@ func (p *Player) Now() time.Duration { return time.Since(p.Start) }
 
 // Sleep lets time pass, and does what is planned for it. All agents have done their work when it returns.
 func (p *Player) Sleep(d time.Duration) {
-	p.agenda.runUntil(p.Start, p.Now()+d)
-	synctest.Wait()
+	until := p.Now() + d
+	for len(p.agenda) > 0 && p.agenda[0].at <= until {
+		next := p.agenda[0]
+		p.agenda = p.agenda[1:]
+
+		p.sleepUntil(next.at)
+		next.do()
+	}
+	p.sleepUntil(until)
+}
+
+func (p *Player) sleepUntil(at time.Duration) {
+	time.Sleep(at - p.Now())
+	p.turns.Settle()
 }
 
 // Report returns the newest report of a node, or nil.
@@ -132,7 +146,7 @@ func (p *Player) Report(node uint32) *checker.Report {
 // StopAgent stops the agent of a node as systemd does.
 func (p *Player) StopAgent(node uint32) {
 	p.Node(node).StopAgent()
-	synctest.Wait()
+	p.turns.Settle()
 }
 
 // StartAgent starts a new agent, with what the last one has stored.
