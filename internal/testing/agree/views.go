@@ -19,8 +19,9 @@ type viewer struct {
 	step  step
 	known bool
 
-	// These count the changes since the world had this many states.
-	world, states, steps int
+	// states and steps count the changes of the view since that change of the world.
+	world         [2]uint64
+	states, steps int
 }
 
 // step is what a reader would call the same instruction.
@@ -54,7 +55,7 @@ func (o *Oracle) checkViews(now time.Duration) {
 		o.check(OneAnswer, now, node, secondAnswer(r))
 		o.checkSteady(now, r)
 
-		if o.world.repairedAt(now) {
+		if o.world.repairedAt(now) && now >= o.world.present().expectedUntil {
 			o.check(QuietAfterRepair, now, node, workIn(r.Standing.Instruction))
 		}
 		if flaw, applies := secondFigure(r, reports); applies {
@@ -83,7 +84,7 @@ func (o *Oracle) checkSteady(now time.Duration, r *checker.Report) {
 	in := r.Standing.Instruction
 	before := o.views[r.Node.ID-1]
 
-	v := viewer{state: r.Standing.State, step: step{in.Action, in.Cure != nil}, known: true, world: len(o.world.history)}
+	v := viewer{state: r.Standing.State, step: step{in.Action, in.Cure != nil}, known: true, world: o.world.changes()}
 	if v.world == before.world {
 		v.states, v.steps = before.states, before.steps
 	}
@@ -99,7 +100,7 @@ func (o *Oracle) checkSteady(now time.Duration, r *checker.Report) {
 		v.states++
 		o.check(Steady, now, r.Node.ID, flaw(v.states, "state"))
 	}
-	if before.known && v.step != before.step {
+	if endsAtSafe := v.state == checker.Safe && in.Action == ""; before.known && v.step != before.step && !endsAtSafe {
 		v.steps++
 		o.check(Steady, now, r.Node.ID, flaw(v.steps, "step"))
 	}

@@ -47,6 +47,9 @@ type truth struct {
 	// broken says that there is a fault, which may be in a pause. If not, the agents can know that from noticeable on.
 	broken     bool
 	noticeable time.Duration
+
+	// expectedUntil is the time up to which the manual lets the views expect a fault back that has come and gone.
+	expectedUntil time.Duration
 }
 
 func (t *truth) hasPath(c condition) bool { return slices.Contains(t.paths, c) }
@@ -82,7 +85,21 @@ type world struct {
 
 	// evidence is how long the present faults may go on without a sign.
 	evidence time.Duration
+
+	// mayReturnFor is how long the present faults may be expected back after their end.
+	mayReturnFor time.Duration
+
+	tokenLosses uint64 // It is the sum of all daemons' counters.
 }
+
+// These are the promises of docs/incidents.md. The oracle has its own copy, so that it does not share a mistake of the policy.
+const (
+	// After a gap, a flap or a stall, a token timeout counts for tokenCounts.
+	tokenCounts = 10 * time.Minute
+
+	// The recovery period of a fault that recurs is twice its longest pause, within these limits.
+	shortestRecovery, longestRecovery = time.Minute, time.Hour
+)
 
 // lag is how long an agent may take to follow the truth.
 const lag = 5 * time.Second
@@ -118,19 +135,37 @@ func (w *world) sample(now time.Duration) {
 			evidence = max(evidence, fault.Scaled(tenProbes, 1/max(lossOut+lossBack, 1e-6)))
 		}
 	}
+	tokenLosses := w.tokenLosses
+	w.tokenLosses = 0
 	for k, n := range w.cluster.Nodes {
 		t.hosts[k] = w.hostOf(n)
+		w.tokenLosses += w.cluster.Driver.Daemon(n.ID).Status().SRP.OperationalTokenLost
 	}
 
 	for _, f := range w.planned() {
 		if f.What != fault.AgentStalls && f.From <= now && now < f.Until {
 			t.broken, evidence = true, max(evidence, 2*f.Every)
 			w.addEpisode(&t, &f)
+			w.mayReturnFor = max(w.mayReturnFor, expectedFor(&f, w.tokenLosses > tokenLosses))
 		}
 	}
 
 	t.broken = t.broken || slices.Max(t.paths) > sound || slices.ContainsFunc(t.hosts, func(h host) bool { return h.faults() > 0 })
 	w.add(t, evidence)
+}
+
+// expectedFor returns how long after its end a fault may be expected back. timedOut says that the token has just been lost.
+func expectedFor(f *fault.Timed, timedOut bool) (length time.Duration) {
+	recurs := len(f.Episodes) > 1
+	if stall := f.What == fault.CorosyncStalls || f.What == fault.HostStalls; timedOut && (recurs || stall) {
+		length = tokenCounts
+	}
+
+	for k := 1; k < len(f.Episodes); k++ {
+		pause := f.Episodes[k].From - f.Episodes[k-1].Until
+		length = max(length, min(max(2*pause, shortestRecovery), longestRecovery))
+	}
+	return length
 }
 
 func (w *world) add(t truth, evidence time.Duration) {
@@ -143,8 +178,10 @@ func (w *world) add(t truth, evidence time.Duration) {
 	}
 
 	last := w.present()
-	if t.noticeable = last.noticeable; last.broken && !t.broken {
+	t.noticeable, t.expectedUntil = last.noticeable, last.expectedUntil
+	if last.broken && !t.broken {
 		t.noticeable, w.evidence = t.since+lag+w.evidence, 0
+		t.expectedUntil, w.mayReturnFor = max(t.expectedUntil, t.since+lag+w.mayReturnFor), 0
 	}
 	if t.broken != last.broken || !slices.Equal(t.paths, last.paths) || !slices.Equal(t.hosts, last.hosts) {
 		w.history = append(w.history, t)
@@ -236,6 +273,9 @@ func (w *world) repairedAt(at time.Duration) bool {
 	t := w.between(at, at)[0]
 	return !t.broken && t.noticeable > 0 && at >= t.noticeable
 }
+
+// changes returns a number that is different after each change of the world. A token timeout is such a change.
+func (w *world) changes() [2]uint64 { return [2]uint64{uint64(len(w.history)), w.tokenLosses} }
 
 // safe reports whether a state has no danger: the ring is whole, and each pair of nodes has a sound link.
 func (w *world) safe(t truth) bool {

@@ -276,6 +276,10 @@ func (p *recorder) readReport(n *simulation.Node) {
 		r.tell(now, "state    %s %v: %v", n.Name, state, report.Standing.Headline)
 	}
 
+	if action := report.Standing.Instruction.Action; seen.report != nil && action != seen.report.Standing.Instruction.Action {
+		r.tell(now, "action   %s %s", n.Name, cmp.Or(action, "(none)"))
+	}
+
 	if report != seen.report {
 		r.quorum.hear(report.At.Sub(p.Start), report)
 		p.checkRecovery(report)

@@ -4,7 +4,7 @@
 //	run -dir bin -kind outage -seed 1001  # plays new ones of one set, and compares their rates with the stored ones
 //	run -case 17                          # tells the story of one seed or named case
 //
-// It keeps the results of this build in that folder, and plays no case twice.
+// It keeps the results and the stories of this build in that folder, and plays no case twice.
 package main
 
 import (
@@ -196,7 +196,10 @@ func playMissing(t *testing.T, file string, cases []scorecard.Case) {
 }
 
 func playOne(t *testing.T, file string, c scorecard.Case) {
-	result, err := scorecard.Judge(scorecard.Play(t, c))
+	record := scorecard.Play(t, c)
+	check(os.WriteFile(filepath.Join(*dir, c.Name+".txt"), []byte(record.Story(true)), 0o644))
+
+	result, err := scorecard.Judge(record)
 	if err != nil || t.Failed() {
 		t.Fatalf("%v: %v", c, err)
 	}
