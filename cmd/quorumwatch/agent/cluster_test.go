@@ -89,7 +89,7 @@ func inBubbleOf(t *testing.T, conf string, prepare, body func(c *cluster)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := newClusterOf(t, conf)
+		c := newClusterOf(t, conf, turns.Start(t))
 		prepare(c)
 		ctx, cancel := context.WithCancel(t.Context())
 		var drive sync.WaitGroup
@@ -115,13 +115,9 @@ func inBubbleOf(t *testing.T, conf string, prepare, body func(c *cluster)) {
 	})
 }
 
-func newCluster(t *testing.T, links int) *cluster {
-	return newClusterOf(t, corosynctest.StretchedConf(links))
-}
-
-// newClusterOf returns the cluster of a corosync.conf.
-func newClusterOf(t *testing.T, text string) *cluster {
-	c := &cluster{t: t, turns: turns.Start(t), nodes: map[string]*node{}, dead: map[direction]bool{}, dir: t.TempDir(), random: rand.New(rand.NewPCG(5, 6))}
+// newClusterOf returns the cluster of a corosync.conf. Its order is nil if it runs in real time.
+func newClusterOf(t *testing.T, text string, order *turns.Order) *cluster {
+	c := &cluster{t: t, turns: order, nodes: map[string]*node{}, dead: map[direction]bool{}, dir: t.TempDir(), random: rand.New(rand.NewPCG(5, 6))}
 
 	random := rand.New(rand.NewPCG(3, 4))
 	simulated, err := simulation.New(simulation.Config{

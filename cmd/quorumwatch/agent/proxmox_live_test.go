@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/agent"
+	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
@@ -33,7 +34,7 @@ const (
 // live runs body with a cluster whose agents use the real clock.
 func live(t *testing.T, proxmoxes map[string]agent.Proxmox, body func(c *cluster)) {
 	t.Helper()
-	c := newCluster(t, 1)
+	c := newClusterOf(t, corosynctest.StretchedConf(1), nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	var drive sync.WaitGroup
 	drive.Go(func() { _ = c.driver.Run(ctx) })

@@ -24,6 +24,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/corosynctest"
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/internal/testing/turns"
 	"github.com/quorumwatch/quorumwatch/probe/simnet"
 )
 
@@ -165,7 +166,7 @@ func TestOpenIncidentsOfRelease04(t *testing.T) {
 
 // runCluster starts a cluster whose agents keep their state below dir, and stops it when body has returned.
 func runCluster(t *testing.T, conf, dir string, p *pager, prepare, body func(*cluster)) {
-	c := newClusterOf(t, conf)
+	c := newClusterOf(t, conf, turns.Start(t))
 	prepare(c)
 
 	ctx, cancel := context.WithCancel(t.Context())

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 )
 
-// Order lets the goroutines of one bubble run one after the other.
+// Order lets the goroutines of one bubble run one after the other. A nil Order lets them all run at once.
 type Order struct {
 	mu      sync.Mutex
 	waiting []waiter
@@ -43,6 +43,10 @@ func Start(t *testing.T) *Order {
 // Take waits until it is the turn of a task. Lower nodes go first, and their tasks in the order of their names. The
 // caller must not hold a mutex, because a goroutine that waits for one does not count as blocked.
 func (o *Order) Take(node uint32, task string) {
+	if o == nil {
+		return
+	}
+
 	w := waiter{node, task, make(chan struct{})}
 
 	o.mu.Lock()
