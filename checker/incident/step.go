@@ -115,7 +115,6 @@ func (s State) Step(e Evidence) State {
 	next.bad = next.observe(&e, s.bad)
 	next.hosts(&e, passed)
 	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
-	next.recall(&e)
 	next.placeUnusual(&e)
 	next.placeFault(&e)
 
