@@ -125,7 +125,6 @@ func (s State) Step(e Evidence) State {
 	next.followLasting(&e, next.tuned.After(s.tuned))
 	next.grade(&e)
 	next.reopen(&e)
-	next.joinPieces(&e)
 	next.joinStalls(&e)
 	next.periods = e.Periods
 	return next
