@@ -114,7 +114,7 @@ func (s State) Step(e Evidence) State {
 	next.agree(&e)
 	next.bad = next.observe(&e, s.bad)
 	next.hosts(&e, passed)
-	next.track(&e, next.joinUnprobed(&e, explain(&e, next.bad)), passed)
+	next.track(&e, explain(&e, next.bad), passed)
 	next.placeUnusual(&e)
 	next.placeFault(&e)
 
