@@ -151,7 +151,6 @@ func (i *Incident) partOf(p Place) bool {
 // setPlace sets the place, and the ends of the bad paths that lie on it.
 func (i *Incident) setPlace(place Place, paths []Path) {
 	i.Place = place
-	i.Wide = time.Time{}
 	i.seen = nil
 	i.Ends = nil
 	i.Across = nil

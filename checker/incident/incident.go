@@ -126,7 +126,6 @@ type Incident struct {
 	Evidence map[Cause]format.Seconds `json:"evidence"`              // how long there were symptoms of each cause, summed over paths
 	Named    Place                    `json:"named"`                 // the place that Key describes
 	Former   []string                 `json:"former_keys,omitempty"` // other keys that it has had, here or on another node
-	Wide     time.Time                `json:"-"`                     // when no smaller place last explained its bad paths
 
 	seen      []Path    // its bad paths since the agent started, sorted
 	part      *Part     // what is broken, if that is less than its Place

@@ -96,11 +96,6 @@ func (p Place) contains(o Place) bool {
 	return len(o.Side) > 0 && !foreign && p.Host == o.Host && p.onLink(o.Link)
 }
 
-// smallerThan reports whether p has fewer nodes than o, or fewer links.
-func (p Place) smallerThan(o Place) bool {
-	return len(p.Side) < len(o.Side) || (o.Link == AllLinks && p.Link != AllLinks)
-}
-
 // onLink reports whether the place includes a link, or AllLinks.
 func (p Place) onLink(link int) bool { return p.Link == AllLinks || p.Link == link }
 

@@ -17,9 +17,6 @@ const (
 
 	// An agent that has just started waits firstAnswerFor before it takes a path that has not answered yet for cut.
 	firstAnswerFor = 3 * time.Second
-
-	// An incident shrinks to a smaller place that has explained all its bad paths for narrowAfter.
-	narrowAfter = time.Minute
 )
 
 // track gives each fault to its incident. It moves an incident whose place turns out to be wrong, and opens one for a
@@ -41,7 +38,6 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	}
 
 	for k := range s.Open {
-		s.narrow(e, &s.Open[k], faults)
 		s.findPart(e, &s.Open[k], faults)
 	}
 }
@@ -201,23 +197,4 @@ func (s *State) forerunner(e *Evidence, f fault, all []fault) *Incident {
 		}
 	}
 	return best
-}
-
-// narrow moves an incident to the smaller place that has explained all its bad paths for a while: a switch or a line
-// works again, but some nodes or links have not come back. The key remains.
-func (s *State) narrow(e *Evidence, i *Incident, faults []fault) {
-	var rest []fault
-	for _, f := range faults {
-		if slices.ContainsFunc(f.paths, func(b *badPath) bool { return s.owner(e, f, b.Path) == i }) {
-			rest = append(rest, f)
-		}
-	}
-
-	smaller := len(rest) == 1 && rest[0].kind == silent && i.onPaths() && rest[0].place.smallerThan(i.Place)
-	switch {
-	case !smaller || i.Wide.IsZero():
-		i.Wide = e.Now
-	case e.Now.Sub(i.Wide) >= narrowAfter:
-		i.setPlace(rest[0].place, pathsOn(AllLinks, rest[0].paths))
-	}
 }
