@@ -34,34 +34,10 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 				i.add(e, i.measured(e.Now, passed), b)
 			}
 		}
-		s.addSharedPaths(f)
 	}
 
 	for k := range s.Open {
 		s.findPart(e, &s.Open[k], faults)
-	}
-}
-
-// addSharedPaths gives a cut or a queue the paths of its place that an older impairment has taken. It would otherwise be named
-// after the remaining paths.
-func (s *State) addSharedPaths(f fault) {
-	if !f.whole {
-		return
-	}
-
-	i := s.at(f.place)
-	if i == nil || i.resting {
-		return
-	}
-
-	queue := f.kind == impaired && len(f.paths) > 1 && i.Queue.Full()
-	for k := range s.bad {
-		b := &s.bad[k]
-		cut := f.kind == silent && b.gap() >= breakFor
-
-		if b.kind == impaired && f.place.crosses(b.Path) && (queue || cut) {
-			i.addEnds(b.Path)
-		}
 	}
 }
 
