@@ -20,7 +20,6 @@ func (s *State) grade(e *Evidence) {
 		case i.Severity != OK:
 			open = append(open, i)
 		case i.shown():
-			i.restorePreviousWords()
 			i.restoreFenceCause()
 			if s.goesOn(e, &i, false) {
 				i.outlast(e)
@@ -88,7 +87,7 @@ func (i *Incident) judgeCause(now time.Time) {
 	if cause == i.Cause {
 		return
 	}
-	asBefore := i.before != nil && cause == i.before.cause && now.Sub(i.Returned) < ownWithin
+	asBefore := cause == i.causeBefore && now.Sub(i.Returned) < ownWithin
 	if i.Cause != Unknown && !asBefore {
 		i.note(now, EventCause, "the cause is now "+cause.String())
 	}

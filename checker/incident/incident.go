@@ -159,9 +159,9 @@ type Incident struct {
 
 	lastCounts counts // from before its level fell, or from a file
 
-	resting bool          // see rest.go
-	before  *judgement    // from before it last came back
-	gap     time.Duration // WorstGap since the fault last began
+	resting     bool          // see rest.go
+	causeBefore Cause         // its cause before it last came back
+	gap         time.Duration // WorstGap since the fault last began
 }
 
 // Cause is the kind of a fault.

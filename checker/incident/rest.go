@@ -1,7 +1,6 @@
 package incident
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -14,14 +13,6 @@ import (
 // after its last evidence: no bad path, lost token or partition is attributed to it. A new fault with the same key
 // reactivates ("wakes") it, and is then diagnosed from scratch.
 
-// rest decides whether an incident is inactive in this Step.
-func (s *State) rest(now time.Time, i *Incident) {
-	i.resting = s.rests(now, i.Warned)
-	if i.resting {
-		i.restorePreviousCause()
-	}
-}
-
 // rests reports whether the last evidence of an incident is too old for it to be active. Just after the agent's start it
 // measures the age up to that start, because the agent has not yet seen which faults go on.
 func (s *State) rests(now, evidence time.Time) bool {
@@ -30,45 +21,6 @@ func (s *State) rests(now, evidence time.Time) bool {
 	}
 
 	return now.Sub(evidence) > activeFor
-}
-
-// judgement is the diagnosis of an incident, saved when it is reactivated.
-type judgement struct {
-	place    Place
-	paths    []Path
-	cause    Cause
-	evidence map[Cause]format.Seconds
-	reason   string
-	returned time.Time
-	queue    Queue
-	period   Period
-	gap      time.Duration
-
-	title   format.Text
-	fault   Fault
-	effects []Effect
-}
-
-// restorePreviousCause restores the diagnosis from before the incident was reactivated, if the earlier fault raised an alarm
-// and the later one did not. The closing message then describes the serious fault, and not the minor one that followed.
-func (i *Incident) restorePreviousCause() {
-	was := i.before
-	if was == nil || !i.Alarmed() || !i.Verdict.Endangered.Before(i.Returned) {
-		return
-	}
-
-	i.setPlace(was.place, was.paths)
-	i.Cause, i.Evidence, i.Reason, i.Returned = was.cause, maps.Clone(was.evidence), was.reason, was.returned
-	i.Queue, i.Period, i.gap, i.before = was.queue, was.period, was.gap, nil
-}
-
-// restorePreviousWords is restorePreviousCause for an incident that ends, and so is not described again.
-func (i *Incident) restorePreviousWords() {
-	was := i.before
-	if i.restorePreviousCause(); was != nil && i.before == nil {
-		i.Title, i.Fault, i.Effects = was.title, was.fault, was.effects
-		i.classify()
-	}
 }
 
 // Resting reports whether the fault of an open incident has ended, and all its evidence has faded.
@@ -93,9 +45,9 @@ func (i *Incident) ignores(f fault) bool {
 	return i.resting && (cleanCut || !i.flickers())
 }
 
-// wake reactivates an incident for a new fault. It keeps the costs so far, saves the diagnosis, and clears the evidence.
+// wake reactivates an incident for a new fault. It keeps the costs so far, and clears the evidence.
 func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time) {
-	i.before = &judgement{i.Place, i.seenPaths(), i.Cause, i.Evidence, i.Reason, i.Returned, i.Queue, i.Period, i.gap, i.Title, i.Fault, i.Effects}
+	i.causeBefore = i.Cause
 	i.Returned = instants.Later(since, i.Warned)
 	i.renewed = i.Returned
 	i.evident(now)

@@ -155,7 +155,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			i.miss(next.unmeasured)
 			i.note(e.Now, EventUnmeasured, "this agent did not run for "+format.Rough(passed)+", as when its node reboots, and measured nothing")
 		}
-		next.rest(e.Now, &i)
+		i.resting = next.rests(e.Now, i.Warned)
 		if i.shown() || !i.resting || i.Unusual != nil {
 			next.Open = append(next.Open, i)
 		}
