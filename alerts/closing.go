@@ -89,8 +89,7 @@ func (l *ledger) aboutMissed(now time.Time, r *checker.Report) (all []due) {
 // wasTold reports whether an alert that has ended has had a message.
 func (l *ledger) wasTold(a *checker.Alert) bool {
 	for name, e := range l.Sent {
-		// An entry that earlierName has found has the start of its alert, and none of its keys.
-		if a.HasKey(name) && (!e.Over || e.At.After(a.Opened)) || e.By != l.node && e.Since.Equal(a.Since) {
+		if a.HasKey(name) && (!e.Over || e.At.After(a.Opened)) {
 			return true
 		}
 	}

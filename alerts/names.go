@@ -32,11 +32,8 @@ func (l *ledger) nameOf(a *checker.Alert, open []checker.Alert) string {
 		}
 	}
 
-	switch {
-	case a.Outage != nil && !l.config.Everyone:
+	if a.Outage != nil && !l.config.Everyone {
 		name = cmp.Or(l.nameOfOutage(a, ofOther), name)
-	case worst == checker.OK && a.Scope != checker.ScopeFixed:
-		name = cmp.Or(l.earlierName(a, open), name)
 	}
 	l.open[name] = true
 
@@ -60,21 +57,6 @@ func (l *ledger) nameOfOutage(a *checker.Alert, ofOther func(key string) bool) (
 	}
 
 	return name
-}
-
-// earlierName returns the key under which another node announced a fault before this node knew of it, or "". The fault has had
-// another key since, and bulletins have only that one.
-func (l *ledger) earlierName(a *checker.Alert, open []checker.Alert) string {
-	for _, key := range slices.Sorted(maps.Keys(l.Sent)) {
-		e := l.Sent[key]
-		meanwhile := e.By != l.node && !e.Over && e.At.After(a.Since) && e.At.Before(a.Opened)
-
-		if meanwhile && !l.open[key] && !slices.ContainsFunc(open, func(o checker.Alert) bool { return o.HasKey(key) }) {
-			return key
-		}
-	}
-
-	return ""
 }
 
 // lastMessage returns the last message about an open alert, and whether the receiver has that open. closed says that another node
