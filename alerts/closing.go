@@ -61,7 +61,7 @@ func ended(r *checker.Report, name string, e Entry) (a checker.Alert, known bool
 	}
 
 	// The key may be the one that another node used while it was alone.
-	known = !e.knownOnlyFromPeers() || own != nil && !e.mayBePart(r.Alerts.Open)
+	known = !e.knownOnlyFromPeers() || own != nil
 	if own == nil {
 		own = &checker.Incident{Key: name, Title: e.Title, Cause: e.Cause, Worst: e.Severity, Since: e.Since, Ended: r.At}
 		own.Fault.Text, own.Fault.Past = e.Title, e.Past

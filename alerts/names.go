@@ -64,8 +64,7 @@ func (l *ledger) nameOfOutage(a *checker.Alert, ofOther func(key string) bool) (
 func (l *ledger) lastMessage(now time.Time, a *checker.Alert, name string, s Input) (e Entry, told, closed bool) {
 	e, known := l.Sent[name]
 
-	aboutPart := a.Since.After(e.At) && e.mayBePart(s.Report.Alerts.Open)
-	aboutOther := aboutPart || e.aboutEarlier(a, name, s.Report.Past) || l.abandoned(now, a, name, s.Peers)
+	aboutOther := e.aboutEarlier(a, name, s.Report.Past) || l.abandoned(now, a, name, s.Peers)
 
 	switch {
 	case !known, aboutOther && (a.Outage == nil || !e.ofOutage()), e.Over && a.Opened.After(e.At):
@@ -90,11 +89,6 @@ func (e Entry) aboutEarlier(a *checker.Alert, name string, past []checker.Incide
 		}
 		return e.At.Before(a.Since) || e.Over && e.At.Sub(p.Ended) < policy.OverWithin
 	})
-}
-
-// mayBePart reports whether the message may be about a part of one of these alerts.
-func (e Entry) mayBePart(open []checker.Alert) bool {
-	return slices.ContainsFunc(open, func(a checker.Alert) bool { return a.Scope == checker.ScopeSwitch && a.Since.Before(e.At) })
 }
 
 // knownOnlyFromPeers reports whether this node knows an open alert only from the bulletins of others.
