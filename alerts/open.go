@@ -145,7 +145,7 @@ func (l *ledger) hasNewDetail(now time.Time, a *checker.Alert, name string) bool
 // covered reports whether the messages about an outage stand for the page about a fault of the ring. A node that has booted
 // or stood still has the incidents of an outage from its peers, and has not seen its danger.
 func (l *ledger) covered(a *checker.Alert) bool {
-	if a.Scope < checker.ScopeRing || a.Worst < checker.Critical || a.Phase.Bad() {
+	if !a.OfRing || a.Worst < checker.Critical || a.Phase.Bad() {
 		return false
 	}
 

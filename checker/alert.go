@@ -63,8 +63,8 @@ type Alert struct {
 	// Details has what a reader takes from a message. One that the last message lacked is worth an update.
 	Details []Detail
 
-	// Scope says which other alerts may be about the same fault.
-	Scope Scope
+	// OfRing is true if the fault has a location on the ring, so that the notifications about an outage may cover it.
+	OfRing bool
 
 	// Intermittent says that its paths have short silences, in which the agents at both ends still take turns.
 	Intermittent bool
@@ -93,17 +93,6 @@ type Detail struct {
 	Wait time.Duration
 }
 
-// Scope says how the fault of an Alert relates to the ring.
-type Scope uint8
-
-// The scopes.
-const (
-	ScopeFixed  Scope = iota // It has no place on the ring, and the same key on every node.
-	ScopeDevice              // It has no place on the ring, and its key depends on its nodes.
-	ScopeRing                // Its key follows its place, and an outage may stand for it.
-	ScopeSwitch              // It is ScopeRing, and each node may first have had a part under a key of its own.
-)
-
 // Key returns the present key.
 func (a *Alert) Key() string { return a.Keys[0] }
 
@@ -117,15 +106,7 @@ func (r *Report) AlertOf(i *Incident) Alert {
 		Since: i.Since, Opened: i.Opened, Seen: i.Warned, Paged: i.Paged, Held: i.Muted != "" || i.PartOf != "",
 	}
 
-	switch t := i.Traits(); {
-	case t.Key != "":
-	case t.Condition:
-		a.Scope = ScopeDevice
-	case i.Named.Inside:
-		a.Scope = ScopeSwitch
-	default:
-		a.Scope = ScopeRing
-	}
+	a.OfRing = i.Traits().Key == "" && !i.Traits().Condition
 
 	if !i.Ended.IsZero() && i.Alarm.Raised() {
 		a.Phase = outage.PhaseEnded
