@@ -197,6 +197,10 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 		return false
 	case t.Kind == Countdown && o.justRejoined(in.Now, t.Node): // It is about to renew its watchdog.
 		return false
+	case t.Kind == Countdown && o.reportedLost(in, t.Node):
+		// The last page has said that this node is missing, and what to do. Another one would differ only in its deadline.
+		// If the node is fenced, that has a notification of its own.
+		return false
 	case t.Kind == Countdown: // Each cut lets a watchdog count down for a moment.
 		return lasts || t.Near && apart
 	case o.toldUnstable && in.Cause.Stalls: // Any node may lose its quorum for some seconds, and that message has told it.
@@ -210,6 +214,13 @@ func (o *Outage) isDue(in *Input, t Threat, restless, onLastLink bool) bool {
 	}
 
 	return t.Kind == NoQuorum && lasts
+}
+
+// reportedLost reports whether the last news gave the result of a partition from which a node is still missing.
+func (o *Outage) reportedLost(in *Input, node uint32) bool {
+	lost := in.Danger.Find(Lost, node)
+
+	return o.Phase == PhaseSplit && lost != nil && !lost.Since.After(o.told)
 }
 
 // justRejoined reports whether the ring has just become whole again, and a node was outside of it or without quorum.

@@ -99,6 +99,10 @@ func TestNews(t *testing.T) {
 			course{threats: []span{{cutOff, 10, 14}, {lost, 14, 300}}, decided: [2]int{14, 300}, result: ResultRuns, fences: []int{72, 78}},
 			"10 danger, 14 split, 78 fenced, 198 restarted, 303 recovered, 359 ended",
 		},
+		"the countdown of a node that was reported lost is no further page": {
+			course{threats: []span{{cutOff, 10, 14}, {lost, 14, 300}, {Threat{Kind: Countdown, Node: 3}, 16, 72}}, decided: [2]int{14, 300}, result: ResultRuns, fences: []int{72}},
+			"10 danger, 14 split, 72 fenced, 192 restarted, 303 recovered, 359 ended",
+		},
 		"the guests keep it open": {
 			course{threats: []span{{cutOff, 10, 14}, {lost, 14, 90}}, decided: [2]int{14, 90}, result: ResultRuns, fences: []int{72}},
 			"10 danger, 14 split, 72 fenced, 93 recovered, 252 ended",
