@@ -48,6 +48,9 @@ const (
 	DiagnosisEased       Diagnosis = "eased"         // an incident is in its calm period, but some fault goes on
 )
 
+// DiagnosisImproving keeps the state Not safe or At risk for a few seconds after it has ended, so that the status does not flicker.
+const DiagnosisImproving Diagnosis = "improving"
+
 // The diagnoses of a cluster that is recovering, or safe.
 const (
 	DiagnosisEnded Diagnosis = "ended" // all faults have ended, and an incident is in its calm period

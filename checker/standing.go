@@ -63,6 +63,10 @@ type ClusterStatus struct {
 
 	// Disks has the system disks that are known to have a fault.
 	Disks []NodeDisk `json:"disks,omitempty"`
+
+	// Immediate is the status as it would be if a better state or another action did not have to last for some seconds. It is
+	// nil if there is no difference. Notifications use it, because nothing corrects them a moment later.
+	Immediate *ClusterStatus `json:"-"`
 }
 
 // Cabling says what else the ports of a node's links carry, and their state.

@@ -58,6 +58,10 @@ type draft struct {
 func New(n alerts.Notification, full bool) Message {
 	d := draft{Notification: n, full: full, tag: n.Severity.String()}
 	d.Report = cmp.Or(n.Report, &checker.Report{})
+	if s := d.Report.Standing; s != nil && s.Immediate != nil {
+		d.Report = new(*d.Report)
+		d.Report.Standing = s.Immediate
+	}
 
 	switch {
 	case n.Status == alerts.Resolved:

@@ -229,6 +229,9 @@ func riskySituations() []situation {
 		{checker.DiagnosisEnded, checker.Recovering, checker.ReasonCalm, incident.ActionFindCause, "The fault ended", func(s *scene) {
 			fail(s, 10*time.Second)
 		}},
+		{checker.DiagnosisImproving, checker.AtRisk, checker.ReasonCalm, incident.ActionRepair, "The fault ended", func(s *scene) {
+			fail(s, 4*time.Second)
+		}},
 		{checker.DiagnosisEased, checker.AtRisk, checker.ReasonCalm, incident.ActionFindCause, "The worst is over, but link 2", func(s *scene) {
 			*s = *newScene(s.t, time.Second, 3, "a1", "a2", "a3")
 			s.stride(5 * time.Second)

@@ -16,6 +16,7 @@ type sharedParts struct {
 	windows []windowsState // They have the order of the paths.
 	mesh    meshState
 	past    pastState
+	status  shownStatus
 }
 
 // buildReport returns the Report of a Step, and the parts that the next Report may share with it.
@@ -61,7 +62,9 @@ func buildReport(
 		Findings:  findings,
 	}
 	r.Severity = worstSeverity(&r)
-	r.Standing = buildStanding(f, &r)
+	if r.Standing = buildStanding(f, &r); r.Standing != nil {
+		shared.status = prev.status.hold(f.Now, r.Standing)
+	}
 	shareStep(&r)
 
 	return r, shared

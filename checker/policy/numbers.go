@@ -125,6 +125,10 @@ const (
 	// flaps or stalls have ended.
 	TokenCounts = 10 * time.Minute
 
+	// StatusHolds is how long a better state or another recommended action waits before the cluster status shows it.
+	// Measured: most states that did not last ended within 2 s.
+	StatusHolds = 5 * time.Second
+
 	// Leeway is the factor by which a rate must fall below its limit. Measured: estimates of one line vary that much.
 	Leeway = 3
 

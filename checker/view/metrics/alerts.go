@@ -46,8 +46,13 @@ func (s *sender) alerts() {
 	s.bool(outageMuted, a.Held || !a.Phase.Bad() && a.Incident.Muted != "")
 }
 
-// ringMaySettle reports whether the cluster is not safe only because its ring is forming. That is normal for a moment when
-// nodes start or stop. If it lasts, the agent opens an outage.
+// ringMaySettle reports whether the cluster is not safe only because its ring is forming, or was a few seconds ago. That is
+// normal for a moment when nodes start or stop. If it lasts, the agent opens an outage.
 func ringMaySettle(status *checker.ClusterStatus) bool {
-	return status != nil && (status.Diagnosis == checker.DiagnosisForming || status.Diagnosis == checker.DiagnosisUnsettled)
+	if status == nil {
+		return false
+	}
+	justSettled := status.Diagnosis == checker.DiagnosisImproving && status.State == checker.NotSafe
+
+	return justSettled || status.Diagnosis == checker.DiagnosisForming || status.Diagnosis == checker.DiagnosisUnsettled
 }
