@@ -96,6 +96,9 @@ type Incident struct {
 	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition.
 	Verdict policy.Assessment `json:"verdict,omitzero"`
 
+	// Course says whether its fault lasts.
+	Course Course `json:"-"`
+
 	// Steady says that the incident stays open because its Line costs Corosync the token again and again, or is no spare.
 	Steady bool `json:"steady,omitempty"`
 

@@ -102,7 +102,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 
 // goesOn reports whether the words of an incident say that its fault lasts. A fault that Corosync only tolerates has not ended.
 func (s *situation) goesOn(i *checker.Incident) bool {
-	return i.Tolerated || !s.hasEnded(i) && !describe.IsOver(s.Facts, i)
+	return i.Tolerated || !s.hasEnded(i) && i.Course == incident.Lasts
 }
 
 // stillLoses reports whether a costly place goes on losing packets while no estimate of its cost is at hand. Only new timers,

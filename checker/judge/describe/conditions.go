@@ -58,12 +58,14 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 
 		if n := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); n >= 0 {
 			c := &present[n]
+			i.Course = incident.Lasts
 			c.Account.Fault.Past = past
 			describe(i, c.Account)
 			instruct(f, i, onServices(f, c.instruction))
 			continue
 		}
 
+		i.Course = incident.Over
 		instruct(f, i, incident.Instruction{Action: incident.ActionNone})
 		if !past.IsZero() {
 			describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})

@@ -84,7 +84,9 @@ func justRejoined(f *facts.Facts, node uint32) bool {
 // show that only with their next renewal.
 func ringRestored(f *facts.Facts, open []checker.Incident) bool {
 	whole := !f.Ring.Forming && f.Split == nil && f.Daemon.Quorate()
-	faulty := func(i checker.Incident) bool { return !i.Traits().Condition && !i.Cause.IsLocal() && !IsOver(f, &i) }
+	faulty := func(i checker.Incident) bool {
+		return !i.Traits().Condition && !i.Cause.IsLocal() && i.Course == incident.Lasts
+	}
 
 	return whole && (f.Ring.Young || len(open) > 0 && !slices.ContainsFunc(open, faulty))
 }

@@ -38,7 +38,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 		a.Fault.Past = wholeFault(i, a.Fault.Where).Past
 	}
 
-	over := IsOver(tell.Facts, i)
+	over := i.Course != incident.Lasts
 	if aboutRise(i) {
 		over = i.Unusual == nil || i.Verdict.Repaired
 	}
@@ -65,7 +65,7 @@ func (tell Describer) account(i *checker.Incident, paths incident.Target) accoun
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
-	} else if !over || facts.ExpectedBack(tell.Facts, i) {
+	} else if !over || i.Course == incident.ExpectedBack {
 		tell.addProspects(&a, i)
 	}
 	if onPaths {
@@ -101,13 +101,6 @@ func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incid
 	fault.Text, fault.Past = format.Textf(layout, fault.Text, count, within), format.Textf(layout, fault.Past, count, within)
 
 	return fault
-}
-
-// IsOver reports whether the fault of an incident has ended, although its effects may last.
-func IsOver(f *facts.Facts, i *checker.Incident) bool {
-	endedWithCut := i.Cause.IsLossOrDelay() && !i.Silent && facts.AwaitsRing(f)
-
-	return !facts.FaultLasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
 }
 
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.

@@ -26,6 +26,10 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 
 // Incidents gives the incidents of this Step their figures, their words and their instructions.
 func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
+	for k := range next.Open { // The text of one incident may depend on the course of another.
+		next.Open[k].Course = faultCourse(f, &next.Open[k])
+	}
+
 	tell := Describer{f, next.Open}
 	for k := range next.Open {
 		i := &next.Open[k]
