@@ -76,22 +76,22 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 
 // noteCourse notes an incident that threatens the token, or else whether its fault goes on.
 func (s *situation) noteCourse(i *checker.Incident) {
-	v := &i.Verdict
+	v, lasts := &i.Verdict, i.Course == incident.Lasts
 	if i.Worsens() {
 		s.worsening = cmp.Or(s.worsening, i)
 	}
 
 	switch condition := i.Traits().Condition; {
-	case i.Kind == policy.Unstable && !s.hasEnded(i):
+	case i.Kind == policy.Unstable && lasts:
 		s.unstable = i
-	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || !s.hasEnded(i)), s.stillLoses(i), describe.LossOutlastsCut(s.Facts, i):
+	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || lasts), s.stillLoses(i), describe.LossOutlastsCut(s.Facts, i):
 		s.threat = cmp.Or(s.threat, i)
-	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && !s.hasEnded(i):
+	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && lasts:
 		s.eased = i
 	case v.Level == policy.Unusual && i.Unusual != nil: // It costs nothing.
 		s.lasting = cmp.Or(s.lasting, i)
-	case i.Traits().Lapse && !s.hasEnded(i): // The headline has it in every state.
-	case condition && !s.hasEnded(i), v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || !s.hasEnded(i)): // The costs of the next failures have it.
+	case i.Traits().Lapse && lasts: // The headline has it in every state.
+	case condition && lasts, v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || lasts): // The costs of the next failures have it.
 		s.lasting = cmp.Or(s.lasting, i)
 	case s.goesOn(i):
 		s.eased = cmp.Or(s.eased, i)
@@ -102,7 +102,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 
 // goesOn reports whether the words of an incident say that its fault lasts. A fault that Corosync only tolerates has not ended.
 func (s *situation) goesOn(i *checker.Incident) bool {
-	return i.Tolerated || !s.hasEnded(i) && i.Course == incident.Lasts
+	return i.Tolerated || i.Course == incident.Lasts
 }
 
 // stillLoses reports whether a costly place goes on losing packets while no estimate of its cost is at hand. Only new timers,
@@ -126,15 +126,6 @@ func (s *situation) forecast() *checker.Finding {
 	}
 
 	return &s.report.Findings[k]
-}
-
-// hasEnded reports whether an incident's fault is absent in this Step, which renews the evidence of any that lasts.
-func (s *situation) hasEnded(i *checker.Incident) bool {
-	if i.Cause.IsLossOrDelay() {
-		return !facts.FaultLasts(s.Facts, i)
-	}
-
-	return s.Ago(i.Warned) > 0 || facts.CutEnded(s.Facts, i)
 }
 
 // formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
