@@ -133,8 +133,8 @@ func (s *situation) easedHeadline() facts.Headline {
 	next := &s.Standing
 	waits := format.Textf("this state ends if things stay calm; %s", next.Status.Reason)
 
-	switch i := cmp.Or(s.eased, s.ended); {
-	case s.goesOn(i):
+	switch i := s.eased; {
+	case i != nil:
 		return facts.Headline{Reason: i.Fault.Text, Detail: repairSoon(i)}.Noting(waits)
 	case s.lasting != nil:
 		return facts.HeadlineOf("one fault has ended, but %s", s.lasting.Fault.Text).So(waits)

@@ -93,16 +93,11 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	case i.Traits().Lapse && lasts: // The headline has it in every state.
 	case condition && lasts, v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || lasts): // The costs of the next failures have it.
 		s.lasting = cmp.Or(s.lasting, i)
-	case s.goesOn(i):
+	case lasts, i.Tolerated: // A fault that Corosync only tolerates has not ended.
 		s.eased = cmp.Or(s.eased, i)
 	case s.ended == nil || s.ended.Kind == policy.Unstable || i.Kind != policy.Unstable && i.Warned.After(s.ended.Warned):
 		s.ended = i // A cluster counts as unstable for long after its last fault.
 	}
-}
-
-// goesOn reports whether the words of an incident say that its fault lasts. A fault that Corosync only tolerates has not ended.
-func (s *situation) goesOn(i *checker.Incident) bool {
-	return i.Tolerated || i.Course == incident.Lasts
 }
 
 // stillLoses reports whether a costly place goes on losing packets while no estimate of its cost is at hand. Only new timers,
