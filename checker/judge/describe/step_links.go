@@ -82,13 +82,17 @@ type targetLinks struct {
 
 func linksAt(f *facts.Facts, t incident.Target) targetLinks {
 	at := targetLinks{dead: map[int]int{}, last: incident.AllLinks}
+	onAllLinks := t.Link == incident.AllLinks
 	t.Link = incident.AllLinks
 
 	graded, down := map[facts.Pair]bool{}, map[incident.Path]bool{}
 	for _, g := range f.Grades {
 		if p := g.Path; covers(t, p) && !f.Departed(p.A) && !f.Departed(p.B) {
 			graded[facts.PairOf(p.A, p.B)] = true
-			down[p] = down[p] || g.Health == facts.LinkDown && !facts.LinkReturns(f, p.Link)
+
+			// If all links lose packets, knet takes one or the other down for a moment. Such a link needs no repair of its own.
+			flaps := onAllLinks && (f.Damage[p] == facts.LosesSome || f.Damage[p] == facts.LosesMuch)
+			down[p] = down[p] || (g.Health == facts.LinkDown && !flaps && !facts.LinkReturns(f, p.Link))
 		}
 	}
 
