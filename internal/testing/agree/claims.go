@@ -22,7 +22,7 @@ func (o *Oracle) untrueIn(m player.Sent) string {
 	switch {
 	case i.Kind == incident.KindHALink && !w.was(isImpaired):
 		return "sends that a link is too bad for HA, but none loses or delays packets"
-	case i.Cause == incident.Cut && i.Silent && !w.was(func(t *truth) bool { return t.hasPath(down) }):
+	case i.Cause == incident.Cut && i.Silent && !w.was(isSilent):
 		return "sends that a path is cut, but none is"
 	case m.Severity == checker.Critical && !incident.Pressing(i.Instruction) && w.lastingFault(i.Place):
 		return "pages that nothing needs repair, but the fault goes on"
@@ -39,6 +39,11 @@ func (o *Oracle) untrueIn(m player.Sent) string {
 func isGoodNews(m player.Sent) bool { return m.Status == alerts.Resolved || m.Clear() }
 
 func isPage(m player.Sent) bool { return m.Severity == checker.Critical && !isGoodNews(m) }
+
+// isSilent reports whether some path gets no answers. No agent can tell a frozen host from one that is off or cut off.
+func isSilent(t *truth) bool {
+	return t.hasPath(down) || slices.ContainsFunc(t.hosts, func(h host) bool { return h.frozen })
+}
 
 func isImpaired(t *truth) bool { return t.hasPath(impaired) }
 

@@ -27,6 +27,7 @@ type host struct {
 
 	missing              uint64 // It has a bit for each node that is not in its ring.
 	noQuorum, guestsDown bool
+	frozen               bool // The whole host stalls, so that it answers on no path.
 }
 
 func (h host) faults() (count int) {
@@ -213,6 +214,7 @@ func (w *world) hostOf(n *simulation.Node) host {
 		off: !n.HasPower(), noAgent: n.Agent() == nil, noCorosync: s.Daemon != corosync.DaemonRunning,
 		noDevice: device.Down || device.Loss > 0, noQuorum: !s.Quorum.Quorate,
 	}
+	h.frozen = n.Paused() && s.Daemon == corosync.DaemonHanging
 	for _, m := range s.Members {
 		if !m.Joined {
 			h.missing |= 1 << m.ID
