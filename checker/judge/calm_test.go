@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 )
 
@@ -32,6 +33,7 @@ func TestNotSafeBesideCritical(t *testing.T) {
 	if !strings.Contains(eased, "link 2") {
 		t.Errorf("in the calm period it said %q, want the link that is still down", eased)
 	}
+	s.run(policy.StatusHolds)
 	if state := s.last.Standing.State; state != checker.Safe {
 		t.Errorf("%v after the calm period, want Safe\n%s", state, s.log())
 	}

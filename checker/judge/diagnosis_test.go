@@ -229,9 +229,6 @@ func riskySituations() []situation {
 		{checker.DiagnosisEnded, checker.Recovering, checker.ReasonCalm, incident.ActionFindCause, "The fault ended", func(s *scene) {
 			fail(s, 10*time.Second)
 		}},
-		{checker.DiagnosisImproving, checker.AtRisk, checker.ReasonCalm, incident.ActionRepair, "The fault ended", func(s *scene) {
-			fail(s, 4*time.Second)
-		}},
 		{checker.DiagnosisEased, checker.AtRisk, checker.ReasonCalm, incident.ActionFindCause, "The worst is over, but link 2", func(s *scene) {
 			*s = *newScene(s.t, time.Second, 3, "a1", "a2", "a3")
 			s.stride(5 * time.Second)
@@ -249,8 +246,20 @@ func riskySituations() []situation {
 	}
 }
 
+// improvingSituations are in the first seconds after a fault.
+func improvingSituations() []situation {
+	return []situation{
+		{checker.DiagnosisImproving, checker.AtRisk, checker.ReasonCalm, incident.ActionRepair, "The fault has only just stopped", func(s *scene) {
+			s.cut("b1", 1)
+			s.stride(5 * time.Second)
+			s.heal("b1", 1)
+			s.stride(5 * time.Second)
+		}},
+	}
+}
+
 func TestDiagnoses(t *testing.T) {
-	situations := slices.Concat(unsafeSituations(), unknownSituations(), riskySituations(), hardwareSituations())
+	situations := slices.Concat(unsafeSituations(), unknownSituations(), riskySituations(), hardwareSituations(), improvingSituations())
 
 	for _, want := range situations {
 		t.Run(string(want.diagnosis), func(t *testing.T) {

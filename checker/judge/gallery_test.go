@@ -20,7 +20,7 @@ import (
 // TestGallery shows each situation as `status` and as its message, in testdata/gallery. Read what changes there as somebody
 // who has just woken up.
 func TestGallery(t *testing.T) {
-	for k, x := range slices.Concat(unsafeSituations(), riskySituations(), hardwareSituations(), unknownSituations()) {
+	for k, x := range slices.Concat(unsafeSituations(), riskySituations(), hardwareSituations(), unknownSituations(), improvingSituations()) {
 		s := newScene(t, 3*time.Second, 2, stretched...)
 		s.stride(12 * time.Second)
 		x.play(s)

@@ -34,8 +34,9 @@ func (prev shownStatus) hold(now time.Time, s *checker.ClusterStatus) shownStatu
 		s.Immediate, next.action = &present, s.Instruction
 	}
 
-	// An action belongs to its state, so a new state brings its own action at once.
-	if next.state == prev.state && isAlarming(next.state) && mayOutlast(prev.action, s.Instruction) && now.Sub(prev.actionAt) < policy.StatusHolds {
+	// An action belongs to its state, so a new state brings its own action at once. A safe cluster has nothing left to repair.
+	sameAlarm := next.state == prev.state && isAlarming(next.state) && present.State != checker.Safe
+	if sameAlarm && mayOutlast(prev.action, s.Instruction) && now.Sub(prev.actionAt) < policy.StatusHolds {
 		next.action, next.actionAt = prev.action, prev.actionAt
 		s.Instruction, s.Advice = prev.action, checker.InstructionText(prev.action)
 		s.Immediate = &present
@@ -60,8 +61,12 @@ func isImprovement(shown checker.Safety, s *checker.ClusterStatus) bool {
 
 // markImproving gives a better status the state that is still shown.
 func markImproving(s *checker.ClusterStatus, shown checker.Safety) {
-	if s.State == checker.Safe { // The failures that the cluster survives would read as the reason for the alarming state.
+	switch s.State { // The headlines of the good states would contradict the state that is shown.
+	case checker.Safe:
 		s.Reason = format.TextOf("the cluster has only just recovered")
+		s.Headline = s.Reason
+	case checker.Recovering:
+		s.Reason = format.TextOf("the fault has only just stopped, and may return")
 		s.Headline = s.Reason
 	}
 	if !isAlarming(s.State) {
@@ -69,7 +74,7 @@ func markImproving(s *checker.ClusterStatus, shown checker.Safety) {
 	}
 
 	s.Diagnosis, s.State, s.Ground = checker.DiagnosisImproving, shown, checker.ReasonCalm
-	if s.Instruction.Action == "" {
+	if !incident.Pressing(s.Instruction) { // An alarming state always has an action.
 		s.Instruction = incident.Instruction{Action: incident.ActionWatch}
 		s.Advice = checker.InstructionText(s.Instruction)
 	}
@@ -82,7 +87,7 @@ func mayOutlast(shown, next incident.Instruction) bool {
 		return false
 	case incident.AsksForWork(next) && !incident.AsksForWork(shown): // Nobody must be told to wait while there is work to do.
 		return false
-	case shown.Avoid != next.Avoid: // A new warning against a harmful command must not be hidden.
+	case next.Avoid != "" && next.Avoid != shown.Avoid: // A new warning against a harmful command must not be hidden.
 		return false
 	}
 

@@ -20,6 +20,7 @@ func TestStatusHoldsStill(t *testing.T) {
 
 	statuses := map[rune]checker.ClusterStatus{
 		'.': {State: checker.Safe},
+		'-': status(checker.Recovering, incident.Instruction{Action: incident.ActionFindCause}),
 		'?': {Diagnosis: checker.DiagnosisNoCorosync},
 		'~': {Diagnosis: checker.DiagnosisChanging},
 		'r': status(checker.AtRisk, repair),
@@ -35,7 +36,8 @@ func TestStatusHoldsStill(t *testing.T) {
 	for name, c := range map[string]struct{ course, want string }{
 		"a worse state shows at once":                 {".lR", "0 safe -, 1 at-risk limit-traffic, 2 not-safe repair"},
 		"a better state waits":                        {"Rllllll", "0 not-safe repair, 5 at-risk limit-traffic"},
-		"a state that returns was never gone":         {"r...r...r", "0 at-risk repair"},
+		"a state that returns was never gone":         {"r---r---r", "0 at-risk repair"},
+		"a safe cluster needs no repair":              {"r.....", "0 at-risk repair, 1 at-risk watch, 5 safe -"},
 		"another action waits":                        {"rllrllllll", "0 at-risk repair, 8 at-risk limit-traffic"},
 		"work ends the waiting at once":               {"wr", "0 at-risk watch, 1 at-risk repair"},
 		"a new ring is no unknown state":              {"R~R", "0 not-safe repair"},
