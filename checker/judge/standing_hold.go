@@ -87,6 +87,11 @@ func mayOutlast(shown, next incident.Instruction) bool {
 		return false
 	case incident.AsksForWork(next) && !incident.AsksForWork(shown): // Nobody must be told to wait while there is work to do.
 		return false
+	case next.Action == incident.ActionAwaitHA && !incident.AsksForWork(shown): // The ring is whole, and the headline is about guests.
+		return false
+	case slices.Contains(reconnecting, shown.Action) && !incident.AsksForWork(next):
+		// The answers have returned, which leaves no doubt. Somebody who is still told to repair the network could break it again.
+		return false
 	case next.Avoid != "" && next.Avoid != shown.Avoid: // A new warning against a harmful command must not be hidden.
 		return false
 	}
@@ -94,17 +99,23 @@ func mayOutlast(shown, next incident.Instruction) bool {
 	return isGeneral(shown) && isGeneral(next)
 }
 
-// generalActions ask to wait, or to look after the network or the load. They do no harm if they are a few seconds old or late.
-var generalActions = []incident.Action{
-	incident.ActionNone, incident.ActionFindCause, incident.ActionReadLog, incident.ActionAwaitRing, incident.ActionWatch, incident.ActionAwaitHA,
-	incident.ActionRepair, incident.ActionStartOrRepair, incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionReduceLoad,
-	incident.ActionBringBack, incident.ActionRepairDevice, incident.ActionRepairDevicePath, incident.ActionStopDeviceLoss,
+// reconnecting are the general actions that make silent nodes or paths answer again.
+var reconnecting = []incident.Action{
+	incident.ActionRepair, incident.ActionStartOrRepair, incident.ActionBringBack, incident.ActionRepairDevice, incident.ActionRepairDevicePath,
 }
 
-// isGeneral reports whether an instruction has such an action, and nothing that is only right at one moment: a deadline, a
-// command, a change of the configuration or of HA, or the claim that a link is down.
-func isGeneral(in incident.Instruction) bool {
-	momentary := in.Deadline != nil || len(in.Saves) > 0 || len(in.Command) > 0 || in.Cure != nil || in.Disarm || len(in.Down) > 0
+// generalActions ask to wait, or to look after the network or the load. They do no harm if they are a few seconds old or late.
+var generalActions = slices.Concat(reconnecting, []incident.Action{
+	incident.ActionNone, incident.ActionFindCause, incident.ActionAwaitRing, incident.ActionWatch, incident.ActionAwaitHA,
+	incident.ActionStopLoss, incident.ActionLimitTraffic, incident.ActionReduceLoad, incident.ActionStopDeviceLoss,
+})
 
-	return slices.Contains(generalActions, in.Action) && !momentary
+// isGeneral reports whether an instruction has such an action, and nothing that is only right at one moment: a deadline, a
+// command, a change of the configuration or of HA, or the claim that a link is down or that a silent node still runs.
+func isGeneral(in incident.Instruction) bool {
+	timed := in.Deadline != nil || len(in.Saves) > 0
+	changesCluster := len(in.Command) > 0 || in.Cure != nil || in.Disarm
+	claims := len(in.Down) > 0 || len(in.Running) > 0
+
+	return slices.Contains(generalActions, in.Action) && !timed && !changesCluster && !claims
 }

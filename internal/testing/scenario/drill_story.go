@@ -104,7 +104,9 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 	p.allOver[r.Node.ID] = allOver
 
 	if allOver && wasOver && len(p.active) == 0 {
-		if r.Standing.Diagnosis != checker.DiagnosisGuestsDown { // That headline is about guests, which are still down.
+		// That headline is about guests, which are still down. In its first seconds it has the state of the fault.
+		justBegun := r.Standing.Diagnosis == checker.DiagnosisImproving && r.Standing.Instruction.Action == incident.ActionAwaitHA
+		if r.Standing.Diagnosis != checker.DiagnosisGuestsDown && !justBegun {
 			texts = append(texts, headline)
 		}
 		for _, row := range next {
