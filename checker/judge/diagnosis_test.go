@@ -249,7 +249,7 @@ func riskySituations() []situation {
 // improvingSituations are in the first seconds after a fault.
 func improvingSituations() []situation {
 	return []situation{
-		{checker.DiagnosisImproving, checker.AtRisk, checker.ReasonCalm, incident.ActionWatch, "The fault has only just stopped", func(s *scene) {
+		{checker.DiagnosisImproving, checker.AtRisk, checker.ReasonCalm, incident.ActionFindCause, "The fault has only just stopped", func(s *scene) {
 			s.cut("b1", 1)
 			s.stride(5 * time.Second)
 			s.heal("b1", 1)

@@ -74,8 +74,8 @@ func markImproving(s *checker.ClusterStatus, shown checker.Safety) {
 	}
 
 	s.Diagnosis, s.State, s.Ground = checker.DiagnosisImproving, shown, checker.ReasonCalm
-	if !incident.Pressing(s.Instruction) { // An alarming state always has an action.
-		s.Instruction = incident.Instruction{Action: incident.ActionWatch}
+	if s.Instruction.Action == "" { // Programs may rely on an action in every alarming state.
+		s.Instruction = incident.Instruction{Action: incident.ActionNone}
 		s.Advice = checker.InstructionText(s.Instruction)
 	}
 }
