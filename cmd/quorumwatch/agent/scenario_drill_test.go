@@ -15,7 +15,7 @@ import (
 )
 
 // TestDrills lets an administrator read the messages and views of simulated clusters, and act on them; scenario.PlayDrill
-// has the rules. These are the named drills, which must break none. The gate leaves out those that chance decides, and
+// has the rules. These are the named drills, which must break none. The gate leaves out those with packet loss, and
 // the mended ones with more than three nodes, which take longest.
 func TestDrills(t *testing.T) {
 	tier.NoRace(t)
@@ -26,7 +26,7 @@ func TestDrills(t *testing.T) {
 	}
 
 	all := slices.Concat(known, conducts, scenario.ActionDrills(), mended)
-	drills := tier.Pick(t, known[:1], slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasChance), all)
+	drills := tier.Pick(t, known[:1], slices.DeleteFunc(slices.Clone(all), scenario.Drill.HasLoss), all)
 
 	series := newDrillSeries(t, len(drills), func(all scenario.Tally) error {
 		if tier.IsQuick(t) { // One drill cannot try every rule.

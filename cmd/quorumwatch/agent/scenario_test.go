@@ -11,12 +11,12 @@ import (
 )
 
 // TestScenarios plays the known scenarios of faults on simulated daemons; package scenario has the rules that the agents must
-// keep. The gate leaves out those that chance decides. TestIncidentScenarios has the generated ones.
+// keep. The gate leaves out those with packet loss, which take longest. TestIncidentScenarios has the generated ones.
 func TestScenarios(t *testing.T) {
 	tier.NoRace(t)
 
 	all := scenario.Known()
-	known := tier.Pick(t, all[:1], slices.DeleteFunc(slices.Clone(all), scenario.Scenario.HasChance), all)
+	known := tier.Pick(t, all[:1], slices.DeleteFunc(slices.Clone(all), scenario.Scenario.HasLoss), all)
 
 	var mu sync.Mutex
 	var tally scenario.Tally
@@ -39,34 +39,17 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// playNamed plays named cases side by side, and reports their violations. A case in which packets are lost at random takes
-// another course each time. It fails if it is wrong twice in a row, or makes one false certain statement about quorum.
-func playNamed[C interface{ HasChance() bool }](t *testing.T, cases []C, name func(C) string, play func(*testing.T, C, func(scenario.Result))) {
-	doubtful := make([]bool, len(cases))
-
-	round := func(t *testing.T, first bool) {
-		for k, c := range cases {
-			if !first && !doubtful[k] {
-				continue
-			}
-
+// playNamed plays named cases side by side, and reports their violations.
+func playNamed[C any](t *testing.T, cases []C, name func(C) string, play func(*testing.T, C, func(scenario.Result))) {
+	t.Run("named", func(t *testing.T) {
+		for _, c := range cases {
 			t.Run(name(c), func(t *testing.T) {
 				play(t, c, func(r scenario.Result) {
-					certain := slices.ContainsFunc(r.Violations, scenario.Violation.FalseAboutQuorum)
-					if doubtful[k] = first && c.HasChance() && len(r.Violations) > 0 && !certain; doubtful[k] {
-						return
-					}
 					for _, v := range r.Violations {
 						t.Error(v)
 					}
 				})
 			})
 		}
-	}
-
-	// `-run TestDrills/named/CASE` selects a case in both rounds.
-	t.Run("named", func(t *testing.T) { round(t, true) })
-	if slices.Contains(doubtful, true) {
-		t.Run("named again", func(t *testing.T) { round(t, false) })
-	}
+	})
 }

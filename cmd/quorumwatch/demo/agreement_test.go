@@ -2,83 +2,57 @@ package demo
 
 import (
 	"context"
-	"encoding/json"
-	"os"
+	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/internal/testing/agree"
 	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 	"github.com/quorumwatch/quorumwatch/internal/testing/player"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
+	"github.com/quorumwatch/quorumwatch/internal/testing/turns"
 )
 
-const storedBreaches = "testdata/breaches.json"
-
-// TestAgreement lets the oracle of agreement watch each demo, also with starved agents. No rule may be broken clearly more
-// often than the stored counts say, which -update replaces. With -v it lists the breaches.
+// TestAgreement lets the oracle of agreement watch each demo, also with starved agents. A seed fixes each run, so testdata has
+// the subjects of its notifications and every breach of a rule.
 func TestAgreement(t *testing.T) {
 	tier.Nightly(t)
 	tier.NoRace(t)
 
 	demos := map[string]Config{"script": {}, "device": {Device: true}, "room": {Room: true}, "tour": {Tour: true}, "worsening": {Worsening: true}}
 
-	var mu sync.Mutex
-	found := agree.Counts{}
+	for name, c := range demos {
+		for name, starved := range map[string]bool{name: false, name + "-starved": true} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
 
-	t.Run("demos", func(t *testing.T) {
-		for name, c := range demos {
-			for name, starved := range map[string]bool{name: false, name + ", starved": true} {
-				t.Run(name, func(t *testing.T) {
-					t.Parallel()
+				result, course := watchAgreement(t, c, starved)
+				if result.Counts[agree.True].Checked == 0 {
+					t.Error("the oracle has checked nothing")
+				}
 
-					result := watchAgreement(t, c, starved)
-					for _, b := range result.Breaches {
-						t.Log(b)
+				for _, b := range result.Breaches {
+					if course += fmt.Sprintln(b); b.Rule == agree.True || b.Rule == agree.NoEarlyAllClear {
+						t.Error(b)
 					}
-
-					mu.Lock()
-					defer mu.Unlock()
-					found.Add(result.Counts)
-				})
-			}
-		}
-	})
-
-	t.Logf("%+v", found)
-	stored := storedCounts(t, found)
-	for _, rule := range agree.Rules() {
-		// The agents run side by side, so each run takes another course.
-		if most := stored[rule].Broken*3/2 + 5; found[rule].Broken > most || found[rule].Checked == 0 {
-			t.Errorf("%s: %+v, want at most %d broken", rule, found[rule], most)
+				}
+				golden.Check(t, "testdata/agreement/"+name+".txt", course)
+			})
 		}
 	}
 }
 
-func storedCounts(t *testing.T, found agree.Counts) (stored agree.Counts) {
-	if golden.Update() {
-		text, _ := json.MarshalIndent(found, "", "\t") // It has only numbers.
-		if err := os.WriteFile(storedBreaches, append(text, '\n'), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	text, err := os.ReadFile(storedBreaches)
-	if err == nil {
-		err = json.Unmarshal(text, &stored)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return stored
-}
-
-// watchAgreement plays a tour to its last step, and half a minute more; or a script once.
-func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result) {
+// watchAgreement plays a tour to its last step, and half a minute more; or a script once. course has a line for each
+// notification.
+func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result, course string) {
 	synctest.Test(t, func(t *testing.T) {
+		order := turns.Start(t)
+		c.Turn = order.Take
+
 		d, err := New(c)
 		if err != nil {
 			t.Fatal(err)
@@ -106,7 +80,7 @@ func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result) 
 		oracle := agree.New(d.cluster, nil)
 		for end := lap + 15*time.Second; time.Since(d.cluster.Start) < end; {
 			time.Sleep(agree.Tick)
-			synctest.Wait()
+			order.Settle()
 			oracle.Look(inbox.Sent())
 
 			if tour := d.tour(); tour != nil && int(tour.present.Load()) < len(tour.steps)-1 {
@@ -114,20 +88,24 @@ func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result) 
 			}
 		}
 		result = oracle.Result()
+
+		for _, m := range inbox.Sent() {
+			course += fmt.Sprintf("%.1f s: %s\n", m.Received.Sub(d.cluster.Start).Seconds(), message.New(m.Notification, true).Subject)
+		}
 	})
 	return result
 }
 
 func starve(ctx context.Context, d *Demo) {
 	for _, e := range fault.Timeline(0, agree.Starvation(nil, time.Hour))[0].Episodes {
-		if !pause(ctx, time.Until(d.cluster.Start.Add(e.From))) {
+		if !d.pause(ctx, time.Until(d.cluster.Start.Add(e.From))) {
 			return
 		}
 
 		for _, n := range d.cluster.Nodes {
 			n.Pause()
 		}
-		time.Sleep(e.Length())
+		d.pause(ctx, e.Length())
 		for _, n := range d.cluster.Nodes {
 			n.Continue()
 		}

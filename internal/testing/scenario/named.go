@@ -40,10 +40,10 @@ func MustReadCases[T any](text string) (cases []T) {
 	return cases
 }
 
-// HasChance reports whether packets are lost at random in a drill, so that it takes another course each time.
-func (d Drill) HasChance() bool {
+// HasLoss reports whether packets are lost at random in a drill.
+func (d Drill) HasLoss() bool {
 	return slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Fault.lossy() })
 }
 
-// HasChance reports the same of a scenario.
-func (c Scenario) HasChance() bool { return slices.ContainsFunc(c.Faults, Failure.lossy) }
+// HasLoss reports the same of a scenario.
+func (c Scenario) HasLoss() bool { return slices.ContainsFunc(c.Faults, Failure.lossy) }

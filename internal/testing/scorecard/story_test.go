@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/agree"
+	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestStories plays testdata/stories.yaml to whole agents.
+// TestStories plays testdata/stories.yaml to whole agents. A seed fixes each run, so testdata/stories has the whole course
+// of each story: faults, states, recommended actions and notifications.
 func TestStories(t *testing.T) {
 	tier.NoRace(t)
 
@@ -33,9 +35,7 @@ func TestStories(t *testing.T) {
 			}
 			checkResult(t, story.Case, result)
 
-			if t.Logf("%d messages", len(record.Messages)); t.Failed() {
-				t.Log(record.Story(false))
-			}
+			golden.Check(t, "testdata/stories/"+story.Name+".txt", record.Story(true))
 		})
 	}
 }
