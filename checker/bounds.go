@@ -9,7 +9,7 @@ import (
 // This file refuses a Report from another program if its views would be much larger than itself. No agent makes such
 // a Report. The readers bound the size of the JSON text before they decode it. The package is pure.
 
-// The limits, which cmd/quorumwatch/agent/DESIGN.md states.
+// The limits, which docs/agent.md states.
 const (
 	maxNodes     = 1024
 	maxSites     = 128

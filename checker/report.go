@@ -25,7 +25,7 @@ import (
 )
 
 // Report is one immutable judgement of the cluster from the view of one node. Durations are seconds in JSON, ratios are in [0,1].
-// docs/report-schema.md and DESIGN.md describe every field.
+// docs/report-schema.md describes every field.
 type Report struct {
 	Schema    int             `json:"schema"`
 	At        time.Time       `json:"at"`

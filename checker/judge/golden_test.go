@@ -134,7 +134,7 @@ func TestGolden(t *testing.T) {
 // TestSchemaDocumented checks that docs/report-schema.md, or a design that it links to, has every field of a Report.
 func TestSchemaDocumented(t *testing.T) {
 	sections := map[string]string{}
-	for _, file := range []string{"docs/report-schema.md", "checker/DESIGN.md", "checker/risk/DESIGN.md", "proxmox/placement/DESIGN.md"} {
+	for _, file := range []string{"docs/report-schema.md", "checker/risk/DESIGN.md", "proxmox/placement/DESIGN.md"} {
 		for text := range strings.SplitSeq(readText(t, "../../"+file), "\n## ") {
 			title, body, _ := strings.Cut(text, "\n")
 			sections[title] = body

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// The limits of an answer, which cmd/quorumwatch/agent/DESIGN.md states.
+// The limits of an answer, which docs/agent.md states.
 // The size alone does not bound the memory: the three bytes "{},"
 // in a list become a struct of more than a kilobyte.
 const (
