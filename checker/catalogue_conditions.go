@@ -13,7 +13,7 @@ const (
 var deviceEntries = []Entry{
 	{Code: CodeDeviceUnreachable, Severity: Critical, Advice: "repair the path to the QDevice's host, or start corosync-qnetd there"},
 	{Code: CodeDeviceLoss, Severity: Warning, Advice: "find the hop that drops packets on the way to the QDevice's host"},
-	{Code: CodeDeviceStopped, Severity: Critical, Advice: "on that node: `systemctl restart corosync-qdevice`"},
+	{Code: CodeDeviceStopped, Severity: Critical, Advice: "on that node, run `systemctl restart corosync-qdevice`"},
 	{Code: CodeDeviceRefused, Severity: Critical, Advice: "`journalctl -u corosync-qnetd` on the QDevice's host shows why it refuses the node"},
 	{Code: CodeDeviceHeuristics, Severity: Warning, Advice: "run the commands of quorum.device.heuristics on that node, and repair what they test"},
 }
@@ -27,8 +27,8 @@ const (
 
 // haEntries is the part of the catalogue about HA's own health.
 var haEntries = []Entry{
-	{Code: codeHAManager, Severity: Critical, Advice: "on one node: `systemctl restart pve-cluster; systemctl start pve-ha-crm`"},
-	{Code: codeHALRM, Severity: Critical, Advice: "on that node: `systemctl restart pve-cluster; systemctl start pve-ha-lrm`"},
+	{Code: codeHAManager, Severity: Critical, Advice: "on one node, run `systemctl restart pve-cluster; systemctl start pve-ha-crm`"},
+	{Code: codeHALRM, Severity: Critical, Advice: "on that node, run `systemctl restart pve-cluster; systemctl start pve-ha-lrm`"},
 	{Code: codeHAGuest, Severity: Critical, Advice: "`ha-manager status` shows the guests, and `journalctl -u pve-ha-crm` on the manager's node the reason"},
 }
 
@@ -42,8 +42,8 @@ const (
 // hostEntries is the part of the catalogue about the nodes' hardware.
 var hostEntries = []Entry{
 	{Code: codePort, Severity: Warning, Advice: "check the port's cable, transceiver and switch port"},
-	{Code: codeDisk, Severity: Critical, Advice: "on that node: `df -h /var/lib` and `dmesg`"},
-	{Code: codeStorage, Severity: Critical, Advice: "on that node: `grep /mnt/pve /proc/mounts` and `systemctl status pvestatd`"},
+	{Code: codeDisk, Severity: Critical, Advice: "on that node, run `df -h /var/lib` and `dmesg`"},
+	{Code: codeStorage, Severity: Critical, Advice: "on that node, run `grep /mnt/pve /proc/mounts` and `systemctl status pvestatd`"},
 }
 
 // The codes of findings about guests.
@@ -54,6 +54,6 @@ const (
 
 // guestEntries is the part of the catalogue about guests.
 var guestEntries = []Entry{
-	{Code: CodeLowReserve, Severity: Info, Advice: "give the other nodes what the guest needs, or keep it on nodes that suit it with a strict HA rule"},
-	{Code: CodeReplication, Severity: Warning, Advice: "on that node, `pvesr status` shows the error; after a fence the guest loses all that is newer than its replica"},
+	{Code: CodeLowReserve, Severity: Info, Advice: "give the other nodes what the guest needs, or restrict it to suitable nodes with a strict HA rule"},
+	{Code: CodeReplication, Severity: Warning, Advice: "on that node, `pvesr status` shows the error; if the node is fenced, the guest will lose all data written since its last replication"},
 }

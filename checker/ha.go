@@ -96,10 +96,10 @@ func (t ResetCost) Caveats() (text string) {
 		text = " if the other nodes keep quorum"
 	}
 	if t.FromReplica > 0 {
-		text += ", of which " + ReplicaClause(t.FromReplica, t.ReplicaAge.Duration())
+		text += "; " + ReplicaClause(t.FromReplica, t.ReplicaAge.Duration())
 	}
 	if t.Short > 0 {
-		text += fmt.Sprintf(", and %d may find too little memory", t.Short)
+		text += fmt.Sprintf("; %d may not find enough memory", t.Short)
 	}
 	return text
 }
@@ -118,7 +118,7 @@ func (t ResetCost) Foreseen() format.Text {
 	return format.Textf("%s in about a minute", fence)
 }
 
-// String describes the resets, such as "b1 and b2 will be fenced in 61 s: 14 guests go down, HA restarts 9".
+// String describes the resets, such as "b1 and b2 will be fenced in 61 s: 14 guests will go down, and HA will restart 9".
 func (t ResetCost) String() string {
 	if t.Guests == 0 {
 		return t.Fence().String()
@@ -133,13 +133,13 @@ func (t ResetCost) GuestsText() string {
 		return ""
 	}
 
-	text := fmt.Sprintf("%d %s down", t.Guests, format.Plural(t.Guests, "guest goes", "guests go"))
+	text := format.Count(t.Guests, "guest") + " will go down"
 	if t.Restarts > 0 {
-		text += fmt.Sprintf(", HA restarts %d", t.Restarts)
+		text += fmt.Sprintf(", and HA will restart %d", t.Restarts)
 	}
 	text += t.Caveats()
 	if t.Stuck > 0 {
-		text += fmt.Sprintf(", %d cannot start anywhere", t.Stuck)
+		text += fmt.Sprintf("; %d cannot start on any node", t.Stuck)
 	}
 
 	return text

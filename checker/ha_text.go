@@ -75,7 +75,7 @@ var fenceCauses = map[proxmox.FenceCause]fenceWords{
 		remedy: incident.Instruction{Action: incident.ActionThawDisk, Command: ThawDisk},
 	},
 	proxmox.FenceDiskFailed: {
-		present: "its pmxcfs has stopped after an error of its disk", Past: "its pmxcfs stopped after an error of its disk", Fault: incident.Watchdog,
+		present: "its pmxcfs has stopped after a disk error", Past: "its pmxcfs stopped after a disk error", Fault: incident.Watchdog,
 		remedy: incident.Instruction{Action: incident.ActionRestartAfterDisk, Command: RestartPmxcfs},
 	},
 	proxmox.FenceKilled: {
@@ -86,7 +86,7 @@ var fenceCauses = map[proxmox.FenceCause]fenceWords{
 		remedy: incident.Instruction{Action: incident.ActionWait, Avoid: incident.AvoidKillingHA},
 	},
 	proxmox.FenceUnrenewed: {
-		present: "its HA lock is not renewed", Past: "its HA lock was not renewed", Fault: incident.Watchdog,
+		present: "its HA lock is not being renewed", Past: "its HA lock was not renewed", Fault: incident.Watchdog,
 		remedy: incident.Instruction{
 			Action: incident.ActionRepairServices, Command: Systemctl("status", "pve-cluster", "pve-ha-lrm"), Avoid: incident.AvoidKillingHA,
 		},
@@ -165,7 +165,7 @@ func GuestsGoDown(n int) format.Text {
 	if n == 0 {
 		return format.Text{}
 	}
-	return format.Textf("%d %s down with the fence", n, format.Plural(n, "guest goes", "guests go"))
+	return format.Textf("fencing will stop %s", format.Count(n, "guest"))
 }
 
 // OnlyRingBlocks reports whether a ring that does not settle causes all countdowns of an incident. One write that gets

@@ -23,12 +23,12 @@ func (in InstructionWords) onLastLink() (w Wording) {
 	bad := PathsText(in.Target).String()
 	switch {
 	case len(in.Down) > 0:
-		return in.withPort(w.then("at once, repair %s", in.deadLinks())).then("only then work on %s", bad)
+		return in.withPort(w.then("immediately repair %s", in.deadLinks())).then("only then work on %s", bad)
 	case in.Target.Link != incident.AllLinks:
-		return w.then("at once, repair the other link").then("only then work on %s", bad)
+		return w.then("immediately repair the other link").then("only then work on %s", bad)
 	}
 
-	return in.withPort(w.then("at once, repair %s", bad))
+	return in.withPort(w.then("immediately repair %s", bad))
 }
 
 // onBackupLink words the move of Corosync's traffic to a backup link, and the way back.
@@ -43,7 +43,7 @@ func (in InstructionWords) onBackupLink() Wording {
 		nodes = "each of " + nodes
 	}
 
-	w := step("move Corosync's traffic to link %d at once. On %s, run", d.To, nodes).run(d.Command).
+	w := step("move Corosync's traffic to link %d immediately. On %s, run", d.To, nodes).run(d.Command).
 		help("This firewall rule blocks only Corosync's port on link %d, and only while link %d works", in.Target.Link, d.To)
 	w.last().long = true
 
@@ -56,11 +56,11 @@ func (in InstructionWords) withDisarm(w Wording) Wording {
 		return w
 	}
 
-	const lead = "if that takes long, disarm HA while the other link works. It then restarts no guest. "
+	const lead = "if that takes long, disarm HA while the other link works. HA will then not restart any guest. "
 	if proxmox.HasDisarm(in.HAVersion) == Yes {
 		w = w.then(lead + "On one node").run(proxmox.DisarmHA(placement.Freeze))
 	} else {
-		w = w.then(lead + "On every node").run(proxmox.StopLRM).then("when that has ended on all, on every node").run(proxmox.StopCRM)
+		w = w.then(lead + "On every node").run(proxmox.StopLRM).then("when that has finished everywhere, run this on every node").run(proxmox.StopCRM)
 	}
 
 	_, arm := Disarming(in.HAVersion)
@@ -74,6 +74,6 @@ func Disarming(haVersion string) (disarm, arm string) {
 		return fmt.Sprintf("run `%s` on one node", proxmox.DisarmHA(placement.Freeze)), fmt.Sprintf("run `%s` on one node", proxmox.ArmHA)
 	}
 
-	return fmt.Sprintf("run `%s` on every node, and when that has ended on all, `%s`", proxmox.StopLRM, proxmox.StopCRM),
+	return fmt.Sprintf("run `%s` on every node, and when that has finished everywhere, `%s`", proxmox.StopLRM, proxmox.StopCRM),
 		fmt.Sprintf("run `%s` on every node", proxmox.StartHA)
 }

@@ -20,9 +20,9 @@ func (in InstructionWords) onProtection() Wording {
 	case incident.ActionEndMaintenance:
 		return step("when the work is done, end the maintenance from any node").run(in.forEachNode())
 	case incident.ActionRepairReplication:
-		return step("repair the error that this shows on %s", nodes).run(in.Command)
+		return step("fix the error that this command shows on %s", nodes).run(in.Command)
 	case incident.ActionEndRelief:
-		return step("undo the emergency step. On %s, this shows the command", nodes).run("quorumwatch status")
+		return step("undo the emergency step. To get the command for that, run this on %s", nodes).run("quorumwatch status")
 	}
 
 	return Wording{}

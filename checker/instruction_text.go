@@ -39,7 +39,7 @@ func (in InstructionWords) wording() Wording {
 // withMitigation adds the setting after the repair, which is the harmless step.
 func (in InstructionWords) withMitigation(w Wording) Wording {
 	if in.Measuring {
-		return w.mind("Change nothing more in corosync.conf for now: the agent is measuring the new setting")
+		return w.mind("Make no further changes to corosync.conf for now: the agent is measuring the new setting")
 	}
 	if len(in.Absent) > 0 { // A node that is off would return with the old file, and its Corosync would refuse to run.
 		return w.then("a setting can limit the damage, but corosync.conf must not change while a node is missing: first bring %s back", ListNodes(in.Absent))
@@ -55,7 +55,7 @@ func (in InstructionWords) withMitigation(w Wording) Wording {
 // withPort says where the link of the last action begins on the reporting node.
 func (in InstructionWords) withPort(w Wording) Wording {
 	if p := in.Port; p.Name != "" {
-		w.last().Text += fmt.Sprintf(" (on %s: port %s)", p.Node.Name, p.Name)
+		w.last().Text += fmt.Sprintf(" (port %s on %s)", p.Name, p.Node.Name)
 	}
 
 	return w
@@ -77,7 +77,7 @@ func (in InstructionWords) onPaths() Wording {
 	case incident.ActionRepairLostLinks:
 		return step("repair the links that Corosync has lost").help("`corosync-cfgtool -n` shows them")
 	case incident.ActionRepairOtherLinks:
-		return step("repair %s", in.deadLinks()).mind("Do not work on link %d until then: it is the last one", paths.Link)
+		return step("repair %s", in.deadLinks()).mind("Do not work on link %d until then: it is the only working link", paths.Link)
 	case incident.ActionRemoveFilter:
 		w := step("look for a firewall or a filter that drops Corosync's packets on %s", paths).help("`corosync-cfgtool -n` shows Corosync's links")
 		if paths.Link == incident.AllLinks {
@@ -104,13 +104,13 @@ func (in InstructionWords) onPaths() Wording {
 func (in InstructionWords) startOrRepair() Wording {
 	paths := PathsText(in.Target)
 	if in.Fenced {
-		return step("repair %s", paths).then("if that does not bring %s back, start what is off", ListNodes(paths.Nodes))
+		return step("repair %s", paths).then("if that does not bring %s back, start any node that is off", ListNodes(paths.Nodes))
 	}
 	if len(paths.Nodes) > 1 {
 		return step("check the power of %s, and start them if they are off", ListNodes(paths.Nodes)).then("if they are on, repair %s", paths)
 	}
 
-	return step("look at the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
+	return step("check the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
 }
 
 // running says why no step is about the power of some silent nodes, or returns "".
@@ -119,7 +119,7 @@ func (in InstructionWords) running() string {
 		return ""
 	}
 
-	return "The management network shows that " + ListNodes(in.Running) + " still " + format.Plural(len(in.Running), "runs", "run")
+	return "The management network shows that " + ListNodes(in.Running) + format.Plural(len(in.Running), " is", " are") + " still running"
 }
 
 // orPower words what else may have silenced the other nodes, or returns "".
@@ -143,9 +143,9 @@ func (in InstructionWords) orFenced(w Wording) Wording {
 	var deadline string
 	switch nodes := ListNodes(in.Saves); {
 	case in.Deadline == nil:
-		deadline = "at once, or " + nodes + " will be fenced (hard reboot)"
+		deadline = "immediately, or " + nodes + " will be fenced (hard reboot)"
 	case in.Deadline.Duration() < time.Second:
-		deadline = "at once: it may be too late, and " + nodes + " may be fenced anyway"
+		deadline = "immediately: it may be too late, and " + nodes + " may be fenced anyway"
 	default:
 		deadline = "within " + in.timeLeft() + ", or " + nodes + " will be fenced (hard reboot)"
 	}
@@ -186,13 +186,13 @@ func (in InstructionWords) onNodes() Wording {
 	case incident.ActionAwaitRing:
 		return step("wait and change nothing: Corosync needs a moment to form a new ring")
 	case incident.ActionWatch:
-		return step("change nothing yet: the agents have not found the place of the fault").help("`quorumwatch top` shows all paths")
+		return step("change nothing yet: the agents have not located the fault").help("`quorumwatch top` shows all paths")
 	case incident.ActionAwaitHA:
-		return step("wait and change nothing: HA starts the guests when the old locks have expired").help("`ha-manager status` shows its progress")
+		return step("wait and change nothing: HA will start the guests when the old locks have expired").help("`ha-manager status` shows its progress")
 	case incident.ActionReadLog:
 		return step("read the log on all nodes").run(in.Command)
 	case incident.ActionReduceLoad:
-		return step("reduce the load on %s", nodes).help("`cat /proc/pressure/*` there shows whether CPU, memory or I/O is short")
+		return step("reduce the load on %s", nodes).help("`cat /proc/pressure/*` there shows any CPU, memory or I/O pressure")
 	case incident.ActionRaiseAddress:
 		return step("repair the ring address or the firewall of %s", nodes).help("`ip -br addr` there shows the address, `nft list ruleset` or `iptables -S` the rules")
 	case incident.ActionReviveCorosync:
@@ -217,10 +217,10 @@ func (in InstructionWords) onNodes() Wording {
 func (in InstructionWords) keepOff() Wording {
 	others := NodeGroup(in.Target)
 	if len(in.Target.Across) == 0 {
-		return step("switch %s off now, before the network returns", others)
+		return step("power %s off now, before the network returns", others)
 	}
 
-	return step("unless you know that %s %s off, switch %s off now", others, others.Verb("is", "are"), ListNodes(in.Target.Across))
+	return step("unless you know that %s %s off, power %s off now", others, others.Verb("is", "are"), ListNodes(in.Target.Across))
 }
 
 // bringBack words the action on nodes whose votes are missing.
@@ -229,7 +229,7 @@ func (in InstructionWords) bringBack() Wording {
 
 	switch {
 	case len(in.Running) > 0:
-		return in.orFenced(step("repair the network of %s", nodes).then("start Corosync there, unless it runs")).mind("%s", in.running())
+		return in.orFenced(step("repair the network of %s", nodes).then("start Corosync there if it is not running")).mind("%s", in.running())
 	case in.Reconnect:
 		return in.orFenced(step("bring %s back: start the node and its Corosync", nodes).then("if it still does not answer, repair its network"))
 	case len(in.Saves) == 0 && in.Avoid != incident.AvoidForcedQuorum:
@@ -267,11 +267,11 @@ func (in InstructionWords) onCountdown() Wording {
 
 	switch in.Action {
 	case incident.ActionAcceptReset:
-		return step("the fence can no longer be prevented").help("Afterwards, `quorumwatch explain` on %s shows what happened", node)
+		return step("fencing can no longer be prevented").help("Afterwards, `quorumwatch explain` on %s shows what happened", node)
 	case incident.ActionExpectReset:
-		return step("it is most likely too late to prevent the fence")
+		return step("it is most likely too late to prevent fencing")
 	case incident.ActionWait:
-		return step("wait: the LRM of %s tries again every 5 s", node)
+		return step("wait: the LRM of %s retries every 5 s", node)
 	case incident.ActionAwaitJoin:
 		return in.awaitJoin()
 	case incident.ActionRestoreQuorum:
@@ -292,7 +292,7 @@ func (in InstructionWords) awaitJoin() Wording {
 
 	return step("do not restart any service: %s, and pmxcfs is probably still transferring its database", joined).
 		help("`journalctl -u pve-cluster` on %s shows the synchronization", Names(in.Target.Nodes)).
-		mind("No action is known to help. The watchdog will be renewed if the transfer ends in time")
+		mind("There is no known way to speed this up. The watchdog will be renewed if the transfer ends in time")
 }
 
 // inTime adds the deadline to what prevents a fence.
@@ -301,13 +301,13 @@ func (in InstructionWords) inTime(w Wording) Wording {
 		return w
 	}
 
-	when := "at once, to prevent the fence"
+	when := "immediately to prevent fencing"
 	switch {
 	case in.Deadline == nil:
 	case in.Deadline.Duration() < time.Second:
-		when = "at once: it may be too late to prevent the fence"
+		when = "immediately: it may be too late to prevent fencing"
 	default:
-		when = "within " + in.timeLeft() + ", to prevent the fence"
+		when = "within " + in.timeLeft() + " to prevent fencing"
 	}
 
 	if len(w.Steps) > 1 {
@@ -331,11 +331,11 @@ func (in InstructionWords) onDevice() Wording {
 		return step("restart corosync-qnetd on %s", host).run(in.Command)
 	case incident.ActionReadQnetdLog:
 		return step("read the reason on %s", host).run(in.Command).
-			then("if it is a certificate, set the QDevice up again with `pvecm qdevice`")
+			then("if the cause is a certificate, set the QDevice up again with `pvecm qdevice`")
 	case incident.ActionRepairDevicePath:
 		return step("repair the route or the firewall from %s to the port of corosync-qnetd on %s", nodes, host)
 	case incident.ActionOpenDevicePort:
-		return step("if this lasts, remove the firewall rule that rejects %s on the way to %s", nodes, host)
+		return step("if this persists, remove the firewall rule that rejects %s on the way to %s", nodes, host)
 	case incident.ActionStopDeviceLoss:
 		return step("find the hop that drops packets between %s and %s, for example with mtr", nodes, host)
 	case incident.ActionStartQdevice:
@@ -407,13 +407,13 @@ func (in InstructionWords) limitTraffic() Wording {
 
 	switch {
 	case !q.Loaded():
-		return step("stop or limit any load on %s, %s", place, loads).help("If there is none, check the switches or ask the provider")
+		return step("stop or limit any heavy traffic on %s, %s", place, loads).help("If there is none, check the switches or ask the provider")
 	case q.Task == "":
-		return step("stop or limit what fills %s, %s", place, loads)
+		return step("stop or limit the traffic that saturates %s, %s", place, loads)
 	case !q.Full():
-		return step("limit the %s, or what else fills %s", q.Task, place)
+		return step("limit the %s, or any other traffic that saturates %s", q.Task, place)
 	}
 
 	began := format.Rough(max(q.TaskFor.Duration(), time.Second))
-	return step("stop or limit the %s, which began %s ago, or what else fills %s", q.Task, began, place)
+	return step("stop or limit the %s, which began %s ago, or any other traffic that saturates %s", q.Task, began, place)
 }

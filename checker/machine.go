@@ -73,7 +73,7 @@ func (p PortFault) On(node string) string {
 	case PortHalfDuplex:
 		state = "runs at half duplex"
 	case PortSlower:
-		state = fmt.Sprintf("has fallen from %d to %d Mbit/s", p.Usual, p.Speed)
+		state = fmt.Sprintf("has dropped from %d to %d Mbit/s", p.Usual, p.Speed)
 	}
 
 	return port + " on " + node + " " + state

@@ -113,12 +113,12 @@ func (o SidesText) String() string {
 	quorate := slices.DeleteFunc(slices.Clone(o.Partitions), func(p Partition) bool { return !p.Quorate })
 	switch {
 	case len(quorate) == 0 && len(o.Undecided) == 0:
-		clauses = append(clauses, "that would leave no side with quorum")
+		clauses = append(clauses, "no side would have quorum")
 	case len(quorate) > 1:
-		clauses = append(clauses, "that is a split brain, and guests may run twice")
+		clauses = append(clauses, "this is a split brain, and guests may run twice")
 	}
 	if !o.Transitive {
-		clauses = append(clauses, "but some nodes still reach both sides, so the ring cannot agree and will re-form again and again")
+		clauses = append(clauses, "but some nodes still reach both sides, so the nodes cannot agree on a membership and the ring will keep re-forming")
 	}
 	return strings.Join(clauses, "; ")
 }
@@ -133,11 +133,11 @@ func (o SidesText) clause(p Partition) string {
 		return fmt.Sprintf("the QDevice decides about %s: quorum with its vote (%d of %d), none without it (%d of %d)",
 			s.Who.Name, p.WithDevice, o.Expected, p.Votes, o.Expected)
 	case p.Basis == BasisUnknown:
-		return "the quorum of " + s.Who.Name + " is unknown: they may have lost each other, too"
+		return "the quorum of " + s.Who.Name + " is unknown: they may also have lost contact with each other"
 	case p.Quorate && p.Votes > o.Expected: // Somebody has lowered the expected votes of this side.
 		return fmt.Sprintf("%s with %d votes", s, p.Votes)
 	case p.Quorate:
 		return fmt.Sprintf("%s with %d of %d votes", s, p.Votes, o.Expected)
 	}
-	return fmt.Sprintf("%s (%d of %d, %d needed)", s, p.Votes, o.Expected, p.Needed)
+	return fmt.Sprintf("%s (%d of %d votes, %d needed)", s, p.Votes, o.Expected, p.Needed)
 }

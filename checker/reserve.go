@@ -36,7 +36,7 @@ type Reserve struct {
 	Needed    int64 `json:"needed,omitempty"`
 	Available int64 `json:"available,omitempty"`
 
-	// Tight says that the guests have room only if HA spreads them.
+	// Tight says that the guests have room only if HA distributes them.
 	Tight bool `json:"tight,omitempty"`
 
 	// FromReplica counts the guests that start from a replica, and so lose what they have written since it was made.
@@ -162,7 +162,7 @@ func (r *Reserve) Memory(guests string) string {
 
 	text := fmt.Sprintf("%s need %s, and the other nodes have %s available", guests, format.Bytes(r.Needed), format.Bytes(r.Available))
 	if r.Tight && r.Stranded == 0 {
-		text += ", which is enough if HA spreads them"
+		text += ", which is enough if HA distributes them"
 	}
 
 	return text

@@ -61,7 +61,7 @@ func (r *Reserve) countStorageLosses(all []placement.StorageLoss) {
 
 // hangingClause returns a clause about the guests of the other nodes that lose a storage, or "".
 func (r *Reserve) hangingClause() string {
-	count, fate := r.Hanging, format.Plural(r.Hanging, "hangs", "hang")
+	count, fate := r.Hanging, "will hang"
 	if count == 0 {
 		count, fate = r.MayHang, "may hang"
 	}

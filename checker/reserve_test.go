@@ -53,7 +53,7 @@ func TestReserves(t *testing.T) {
 			func(c *proxmox.Placement, _ []NextFailure) {
 				c.Demands[2].Memory, c.Demands[3].Memory = 12<<30, 12<<30
 			},
-			"node n2 yes; they need 24 GiB, and the other nodes have 32 GiB available, which is enough if HA spreads them",
+			"node n2 yes; they need 24 GiB, and the other nodes have 32 GiB available, which is enough if HA distributes them",
 		},
 		"the sum suffices, but no node": {
 			func(c *proxmox.Placement, _ []NextFailure) { c.Demands[5].Memory = 20 << 30 },
@@ -114,7 +114,7 @@ func TestFailingReplications(t *testing.T) {
 func TestCaveatsOfRestarts(t *testing.T) {
 	cost := ResetCost{Guests: 5, Restarts: 3, Short: 1, FromReplica: 2, ReplicaAge: Seconds(72 * time.Hour)}
 
-	const want = "HA restarts 3, of which 2 start from replicas that are up to 3 days old, and 1 may find too little memory"
+	const want = "HA will restart 3; 2 start from replicas that are up to 3 days old; 1 may not find enough memory"
 	if got := cost.String(); !strings.HasSuffix(got, want) {
 		t.Errorf("got %q", got)
 	}

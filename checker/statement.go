@@ -117,7 +117,7 @@ func (s Statement) when() string {
 	case s.Soon, s.In == nil:
 		return ""
 	case s.In.Imminent():
-		return " any moment"
+		return " at any moment"
 	}
 
 	return " in " + s.In.String()

@@ -148,7 +148,7 @@ func Resolved() alerts.Notification {
 }
 
 func report() *checker.Report {
-	const effect = "n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 s: 3 guests go down"
+	const effect = "n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 s: 3 guests will go down"
 
 	nodes := func(names ...string) (out []checker.NodeRef) {
 		for i, name := range names {

@@ -105,7 +105,7 @@ func (h *Heart) Caveat() string {
 	if err != nil || !createsChecks(address) {
 		return ""
 	}
-	return "a check made by create=1 warns you only after 25 hours: " +
+	return "a check made by create=1 alerts you only after 25 hours: " +
 		"set its period and grace time to minutes, then replace {node}?create=1 with {slug}"
 }
 

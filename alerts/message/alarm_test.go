@@ -15,17 +15,17 @@ import (
 // TestAllClearBesideQueue checks that an all-clear does not call a queue over that is still full.
 func TestAllClearBesideQueue(t *testing.T) {
 	for wait, want := range map[time.Duration]string{
-		0:           "Cause: the line was full.\nThe incident ends",
-		time.Second: "Still broken: the line is full.\nStop or limit what fills ",
+		0:           "Cause: the line was full.\nThe incident will be closed",
+		time.Second: "Remaining fault: the line is full.\nStop or limit the traffic that saturates ",
 	} {
 		n := alertstest.Firing()
 		n.Reason = alerts.Update
 
 		i := &n.Incident
-		i.Alarm.Summary = []format.Text{format.TextOf("the cluster is whole again")}
+		i.Alarm.Summary = []format.Text{format.TextOf("the membership is complete again")}
 		i.Place.Link, i.Queue.Wait = incident.AllLinks, format.Seconds(wait)
 		i.Fault = incident.Fault{Text: format.TextOf("the line is full"), Past: format.TextOf("the line was full")}
-		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionLimitTraffic, Queue: incident.Queue{HadLoad: true}}, format.TextOf("stop what fills it")
+		i.Instruction, i.Advice = incident.Instruction{Action: incident.ActionLimitTraffic, Queue: incident.Queue{HadLoad: true}}, format.TextOf("stop the traffic that saturates it")
 
 		m := New(n, false)
 		if text := m.Text(); !strings.Contains(text, want) {

@@ -39,7 +39,7 @@ func (d *draft) cleared() {
 	}
 
 	for _, fault := range broken {
-		d.say("Still broken: %s", fault)
+		d.say("Remaining fault: %s", fault)
 	}
 	switch {
 	case !outlasts(i):
@@ -49,7 +49,7 @@ func (d *draft) cleared() {
 	}
 
 	d.timers()
-	d.sign("The incident ends after " + format.Rough(i.Calm.Duration()) + " without a fault.")
+	d.sign("The incident will be closed after " + format.Rough(i.Calm.Duration()) + " without a fault.")
 }
 
 // outlasts reports whether a fault goes on after its alarm, as a queue, the loss from before a cut, or the fault of one link may.
@@ -90,7 +90,7 @@ func (d *draft) ended() {
 		if d.say("Cause: %s", i.Fault.Past); !i.Cause.IsLocal() {
 			d.say("%s", d.Outage.Fences[0].Counted())
 		}
-		d.run("to prevent the next fence", "quorumwatch check")
+		d.run("to see how to prevent fencing in future", "quorumwatch check")
 	case len(i.Result.Cost) > 0:
 		d.news = i.Result.Cost
 		d.result()
@@ -107,7 +107,7 @@ func (d *draft) ended() {
 		d.say("Corosync is safe, but the fault has not ended: repair it this week")
 	}
 	if d.Late() {
-		d.say("it was critical, and no message about that was delivered at the time")
+		d.say("it was critical, and no notification about that was delivered at the time")
 	}
 	d.mention("%s", i.Reason)
 	d.timers()
@@ -137,7 +137,7 @@ func (d *draft) lasted() {
 	}
 
 	if !i.Returned.IsZero() {
-		d.mention("it went and came back, last at %s", d.clock(i.Returned))
+		d.mention("it was intermittent, and last recurred at %s", d.clock(i.Returned))
 	}
 	if i.Period.Lasts {
 		d.sign("Since " + d.clock(began) + ", and it has not ended.")

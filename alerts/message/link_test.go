@@ -12,7 +12,7 @@ import (
 
 // TestAllClearBesideDeadLink checks that an all-clear does not call a link repaired that is still down.
 func TestAllClearBesideDeadLink(t *testing.T) {
-	for action, want := range map[incident.Action]string{incident.ActionRepair: "Still broken: link 1 is down", incident.ActionFindCause: "Cause: link 1 was down"} {
+	for action, want := range map[incident.Action]string{incident.ActionRepair: "Remaining fault: link 1 is down", incident.ActionFindCause: "Cause: link 1 was down"} {
 		n := alertstest.Firing()
 		n.Reason = alerts.Update
 

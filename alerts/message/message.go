@@ -209,7 +209,7 @@ func (m Message) HTML() string {
 	}
 
 	if m.Page != "" {
-		fmt.Fprintf(&b, "<p><a href=\"%s\">Page of the incident</a></p>\n", html.EscapeString(m.Page))
+		fmt.Fprintf(&b, "<p><a href=\"%s\">Incident page</a></p>\n", html.EscapeString(m.Page))
 	}
 	fmt.Fprintf(&b, "<p><a href=\"%s\">Runbook</a></p>\n", html.EscapeString(m.Runbook))
 

@@ -58,7 +58,7 @@ func (d *draft) sides() {
 
 	d.say("%s", s.Detail)
 	if cost := d.resetCost(); cost != nil && cost.Guests > 0 {
-		d.say("With the fence, %s", cost.GuestsText())
+		d.say("If fencing occurs, %s", cost.GuestsText())
 	}
 
 	if s.Advice.IsZero() {
@@ -194,7 +194,7 @@ func (d *draft) running() {
 	fences := len(d.fenceSummary()) > 0 || view.Resetting(r)
 
 	if whole && !missing && ofNetwork && !fences {
-		d.say("all nodes still run")
+		d.say("all nodes are still running")
 	}
 }
 
@@ -250,7 +250,7 @@ func (d *draft) deadline() {
 	}
 
 	if first := view.FirstDeadline(d.Report); first != nil && first.Repairable() {
-		d.say("do this within %s, to prevent the fence", format.Whole(first.Deadline.Duration().Truncate(time.Second)))
+		d.say("do this within %s to prevent fencing", format.Whole(first.Deadline.Duration().Truncate(time.Second)))
 	}
 }
 
@@ -296,7 +296,7 @@ func (d *draft) sign(when string) {
 	case name == "":
 		d.say("%s", when)
 	case len(d.Side) > 0:
-		d.say("%s Seen by %s; the other side may write, too", when, name)
+		d.say("%s Seen by %s; the other side may also notify you", when, name)
 	default:
 		d.say("%s Seen by %s", when, name)
 	}

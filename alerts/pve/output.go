@@ -32,7 +32,7 @@ func (a output) receipt() (alerts.Receipt, error) {
 	case a.Error != "":
 		return alerts.Receipt{}, a.err()
 	case a.Unwanted:
-		return alerts.Receipt{Skipped: true, Detail: "no matcher takes the severity info, so this good news is left out"}, nil
+		return alerts.Receipt{Skipped: true, Detail: "no matcher accepts the severity info, so this recovery notification is skipped"}, nil
 	case len(a.Delivered) > 0:
 		r.Detail = "delivered to " + list(a.Delivered)
 		if len(a.Queued) > 0 {

@@ -66,7 +66,7 @@ func pagerduty(r *request) {
 
 	links := []object{{"href": r.message.Runbook, "text": "Runbook"}}
 	if r.message.Page != "" {
-		links = append(links, object{"href": r.message.Page, "text": "Page of the incident"})
+		links = append(links, object{"href": r.message.Page, "text": "Incident page"})
 	}
 	body["links"] = links
 }

@@ -263,7 +263,7 @@ func teams(r *request) {
 
 	actions := []object{{"type": "Action.OpenUrl", "title": "Runbook", "url": r.message.Runbook}}
 	if r.message.Page != "" {
-		actions = append(actions, object{"type": "Action.OpenUrl", "title": "Page of the incident", "url": r.message.Page})
+		actions = append(actions, object{"type": "Action.OpenUrl", "title": "Incident page", "url": r.message.Page})
 	}
 
 	card := object{

@@ -87,7 +87,7 @@ func unsafeSituations() []situation {
 			s.node("b1").left = true
 			s.stride(5 * time.Second)
 		}},
-		{checker.DiagnosisUnsettled, checker.NotSafe, checker.ReasonSplit, incident.ActionRepair, "the ring cannot settle", func(s *scene) {
+		{checker.DiagnosisUnsettled, checker.NotSafe, checker.ReasonSplit, incident.ActionRepair, "the ring keeps re-forming", func(s *scene) {
 			s.cut("a2")
 			s.stride(5 * time.Second)
 		}},
@@ -144,7 +144,7 @@ func unknownSituations() []situation {
 			change(s, func(in *checker.Input) { in.Status.Daemon, in.Status.Stale = corosync.DaemonDenied, true })
 			s.stride(time.Second)
 		}},
-		{checker.DiagnosisLimit, checker.SafetyUnknown, checker.ReasonLimit, "", "cannot be computed", func(s *scene) {
+		{checker.DiagnosisLimit, checker.SafetyUnknown, checker.ReasonLimit, "", "cannot be predicted", func(s *scene) {
 			var names []string
 			for k := range whatif.MaxNodes + 1 {
 				names = append(names, fmt.Sprint("a", k+1))
@@ -185,7 +185,7 @@ func riskySituations() []situation {
 			s.stride(5 * time.Second)
 		}},
 		{checker.DiagnosisTokenAtRisk, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionReduceLoad, "b1 stalled", costlyStall},
-		{checker.DiagnosisWorsening, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionLimitTraffic, "is slow: round trips take 50", func(s *scene) {
+		{checker.DiagnosisWorsening, checker.AtRisk, checker.ReasonTokenLoss, incident.ActionLimitTraffic, "has elevated latency: round-trip time 50", func(s *scene) {
 			change(s, func(in *checker.Input) {
 				in.Views[0].Rises = []mesh.Rise{{Nodes: []uint32{s.node("b1").id}, Unusual: true, Growing: true, Mean: 50 * time.Millisecond, UsualMean: rtt}}
 			})

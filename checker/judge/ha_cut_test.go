@@ -178,7 +178,7 @@ func TestNoSideLeft(t *testing.T) {
 	if o == nil || o.ResetCost == nil || len(o.ResetCost.Resets) != 4 || o.ResetCost.Restarts != 0 || o.ResetCost.Stuck != 4 || o.ResetCost.Guests != 8 {
 		t.Fatalf("%+v", o)
 	}
-	if !strings.Contains(o.Text.String(), "no side with quorum; a1, a2, b1 and b2 will be fenced in ") || !strings.Contains(o.Text.String(), "4 cannot start anywhere") {
+	if !strings.Contains(o.Text.String(), "no side would have quorum; a1, a2, b1 and b2 will be fenced in ") || !strings.Contains(o.Text.String(), "4 cannot start on any node") {
 		t.Errorf("%q", o.Text)
 	}
 }

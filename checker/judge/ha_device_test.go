@@ -66,7 +66,7 @@ func TestDeviceInCut(t *testing.T) {
 	}{
 		{"the device votes for this side", "a1 a2 b1 b2", "lowest", true, 2, "a1 a2", "b1 b2",
 			"the QDevice decides about a1 and a2: quorum with its vote (3 of 5), none without it (2 of 5); ", ""},
-		{"the device is lost", "a1 a2 b1 b2", "lowest", false, 1, "", "a1 a2 b1 b2", "no side with quorum; a1, a2, b1 and b2 will be fenced in ", "fence-countdown:a1"},
+		{"the device is lost", "a1 a2 b1 b2", "lowest", false, 1, "", "a1 a2 b1 b2", "no side would have quorum; a1, a2, b1 and b2 will be fenced in ", "fence-countdown:a1"},
 		{"the device votes for the other side", "b1 b2 a1 a2", "highest", true, 2, "", "b1 b2",
 			"the QDevice decides about b1 and b2: quorum with its vote (3 of 5), none without it (2 of 5); ", "fence-countdown:b1"},
 	} {

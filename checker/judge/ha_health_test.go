@@ -100,13 +100,13 @@ func TestHAFaults(t *testing.T) {
 		{"a stopped LRM", lrmIn(proxmox.LRMRestart), 10 * time.Minute, "ha/lrm", checker.Warning, checker.AtRisk,
 			"pve-ha-lrm on a3 is stopped", "on a3 is done, start its pve-ha-lrm: `systemctl start pve-ha-lrm`"},
 		{"the manager, which a guest waits for", together(managerDies, guestIn("fence")), 3 * time.Minute, "ha/manager", checker.Critical, checker.AtRisk,
-			"no HA manager works", "on a1: `systemctl restart pve-cluster; systemctl start pve-ha-crm`"},
+			"no HA manager is working", "on a1: `systemctl restart pve-cluster; systemctl start pve-ha-crm`"},
 		{"error", guestIn("error"), time.Minute, "ha/error", checker.Critical, checker.Safe,
 			"vm:102 stays in the HA state error", "`ha-manager set vm:102 --state disabled`"},
 		{"fence", guestIn("fence"), 3 * time.Minute, "ha/fence", checker.Critical, checker.AtRisk,
 			"the lock of a2", "on a1: `journalctl -u pve-ha-crm -u pve-cluster`"},
 		{"recovery", guestIn("recovery"), time.Minute, "ha/recovery", checker.Critical, checker.AtRisk,
-			"HA finds no node for it", "bring a2 back"},
+			"HA cannot find a node for it", "bring a2 back"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newHAScene(t)

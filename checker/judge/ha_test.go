@@ -69,7 +69,7 @@ func TestResetCost(t *testing.T) {
 	if in := o.ResetCost.In; in == nil || in.Likely.Duration() < 50*time.Second || in.Likely.Duration() > 70*time.Second {
 		t.Errorf("reset in %+v, want within a minute or so", in)
 	}
-	if !strings.Contains(o.Text.String(), "; b1 will be fenced in ") || !strings.Contains(o.Text.String(), ": 2 guests go down, HA restarts 1") {
+	if !strings.Contains(o.Text.String(), "; b1 will be fenced in ") || !strings.Contains(o.Text.String(), ": 2 guests will go down, and HA will restart 1") {
 		t.Errorf("text %q", o.Text)
 	}
 

@@ -110,7 +110,7 @@ func TestDiskBelowPmxcfs(t *testing.T) {
 
 	disk = checker.Disk{}
 	s.pass(time.Second)
-	s.wantStanding(checker.NotSafe, "after an error of its disk", "restart pmxcfs on a1 within", ": `systemctl restart pve-cluster`")
+	s.wantStanding(checker.NotSafe, "after a disk error", "restart pmxcfs on a1 within", ": `systemctl restart pve-cluster`")
 
 	// The journal has missed the restart.
 	s.change = func(*proxmox.Snapshot) {}

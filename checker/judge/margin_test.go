@@ -59,7 +59,7 @@ func TestLowMargin(t *testing.T) {
 		{"one outage in which most rings lost the token", 1.2, 2, hop(margin.Window{Near: 1, Spells: 1, Losses: 0.8, LossShare: 0.8}), checker.Info, nil},
 		{"3 % on one of two links", 0.96, 0.97, hop(margin.Window{Near: 1.4, Spells: 3}), checker.Info, nil},
 		{"one ring of eight lost it, in the second spell", 0.7, 1.2, hop(margin.Window{Near: 0.3, Spells: 2, Losses: 0.125, LossShare: 0.125}), checker.Warning,
-			[]string{"Corosync could have lost the token", "a3 to b1 on link 0"}},
+			[]string{"unreliable enough to cause a token timeout", "a3 to b1 on link 0"}},
 		{"near it again and again", 0.96, 0.97, hop(margin.Window{Near: 1.5, Spells: 4}), checker.Warning, nil},
 		{"really lost, once", 0.96, 0.97, hop(margin.Window{Near: 0.5, Spells: 1, TokenLosses: 1}), checker.Info, []string{"lost the token once"}},
 		{"really lost, with no cause on the paths", 0.2, 0.2, margin.Window{TokenLosses: 4}, checker.Info, []string{"lost the token 4 times"}},

@@ -102,7 +102,7 @@ func TestMessagesOfSurvivor(t *testing.T) {
 	wantMessages(t, got,
 		`^new .* Site a lost contact with site b. Site a will (probably )?keep quorum \| 1. Check the power of b1 and b2`,
 		`^repeat .* Site b is down or cut off. Site a keeps running \| .*Do not stop a1, a2 or a3$`,
-		`^update .recovering.* The cluster is whole again. All nodes have quorum \| nothing needs repair`,
+		`^update .recovering.* The membership is complete again. All nodes have quorum \| nothing needs repair`,
 		`^over .* Site b probably had no quorum for 2\d s \| $`)
 }
 
@@ -128,7 +128,7 @@ func TestMessagesOfForcedQuorum(t *testing.T) {
 	wantMessages(t, got,
 		`^new .* a1 will (probably )?lose quorum in \d s. a1 lost contact with a2, a3, b1 and b2 \| .*Do not run .pvecm expected`,
 		`^repeat .* a1 has no quorum. If a switch has failed, no node has quorum \| repair the network of a1. If the other nodes report the same, check the switch. Do not run .pvecm expected`,
-		`^worse .* a1 was forced to have quorum. Guests may run twice unless .* \| unless you know that a2, a3, b1 and b2 are off, switch a1 off now`,
-		`^update .recovering.* The cluster is whole again`,
-		`^over .* Quorum was forced for 2\d s: if the other side ran, guests may have run twice`)
+		`^worse .* a1 was forced to have quorum. Guests may run twice unless .* \| unless you know that a2, a3, b1 and b2 are off, power a1 off now`,
+		`^update .recovering.* The membership is complete again`,
+		`^over .* Quorum was forced for 2\d s: if the other side was running, guests may have run twice`)
 }

@@ -88,7 +88,7 @@ func TestStandingWithoutInput(t *testing.T) {
 // TestOldStatusAtStart: an agent that has not watched a dead LRM for long enough does not take it to work.
 func TestOldStatusAtStart(t *testing.T) {
 	s := standingAfter(t, func(s *haScene) { s.change = idleLRMHangs }, func(*checker.Input) {})
-	if !strings.Contains(s.Detail.String(), "the status of a daemon of HA is old") {
+	if !strings.Contains(s.Detail.String(), "the status of an HA daemon is outdated") {
 		t.Errorf("%v: %v; %v", s.State, s.Reason, s.Detail)
 	}
 }

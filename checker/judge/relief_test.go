@@ -23,7 +23,7 @@ func relieve(s *scene) {
 }
 
 func TestForgottenEmergencyStep(t *testing.T) {
-	const undo = "undo the emergency step. On a1, this shows the command: `quorumwatch status`"
+	const undo = "undo the emergency step. To get the command for that, run this on a1: `quorumwatch status`"
 
 	s := newHAScene(t)
 	relieve(s.scene)

@@ -25,7 +25,7 @@ func TestFailingReplicationIsTold(t *testing.T) {
 	}
 
 	failing = append(failing, checker.FailingReplication{Source: "a3", Jobs: 2, Guest: "vm:104"})
-	if s.pass(5 * time.Second); !strings.Contains(s.title(), "3 replications keep failing, and the replica of vm:104 was never made") {
+	if s.pass(5 * time.Second); !strings.Contains(s.title(), "3 replication jobs keep failing, and the replica of vm:104 was never created") {
 		t.Errorf("the headline is %q", s.title())
 	}
 

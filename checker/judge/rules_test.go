@@ -153,7 +153,7 @@ func networkRules() []ruleTest {
 			ws := windows(1200, 0)
 			ws[2].RTT.P50, ws[2].RTT.P99 = 12*time.Millisecond, 13*time.Millisecond
 			return ws
-		}), want: []string{"path-delay:link0 info", "!path-delay:b1/link0"}, title: "Proxmox documents 5 ms"},
+		}), want: []string{"path-delay:link0 info", "!path-delay:b1/link0"}, title: "Proxmox requires a latency below 5 ms"},
 		{name: "mtu black hole", setup: func(s *scene) {
 			s.linesTo("b1", nil)[0].full = stats.Full{Size: 1472, Sent: 20}
 			s.linesTo("b2", nil)[0].full = stats.Full{Size: 1472, Sent: 20, Received: 20}
@@ -355,7 +355,7 @@ func quorumRules() []ruleTest {
 		}, want: []string{"wait-for-all:quorum warning", "not-quorate:a1 warning"}},
 		{name: "two members gone: nothing may be lost any more", setup: func(s *scene) {
 			s.node("b1").left, s.node("b2").left = true, true
-		}, want: []string{"no-spare-votes:quorum warning", "member-missing:b1 info"}, title: "no further node may be lost: 3 of 5 votes, 3 needed"},
+		}, want: []string{"no-spare-votes:quorum warning", "member-missing:b1 info"}, title: "the cluster cannot tolerate the loss of another node: 3 of 5 votes, 3 needed"},
 		{name: "membership is ahead of the votes", edit: func(in *checker.Input, now time.Duration) {
 			if now > 10*time.Second {
 				in.Status.Members = []corosync.Member{{ID: 1, Joined: true}, {ID: 2, Joined: true}, {ID: 3, Joined: true}, {ID: 4}, {ID: 5}}

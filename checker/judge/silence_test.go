@@ -217,7 +217,7 @@ func TestAloneWithoutCorosync(t *testing.T) {
 // TestNoConfigYet checks that no finding claims a last good corosync.conf if there never was one.
 func TestNoConfigYet(t *testing.T) {
 	_, r := judge.Step(judge.State{}, checker.Input{Now: time.Unix(1e9, 0), ConfigErr: "corosync.conf: no such file"})
-	if len(r.Findings) == 0 || strings.Contains(r.Findings[0].Title.String(), "stays in force") {
+	if len(r.Findings) == 0 || strings.Contains(r.Findings[0].Title.String(), "stays in effect") {
 		t.Errorf("%+v", r.Findings)
 	}
 }

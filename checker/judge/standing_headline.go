@@ -47,18 +47,18 @@ func (s *situation) lostHeadline() facts.Headline {
 
 	expelled := facts.PeersWith(s.Facts, facts.Expelled)
 
-	return facts.HeadlineOf("%s not in the membership, and did not leave cleanly", facts.NamesWithVerb(expelled, "is", "are"))
+	return facts.HeadlineOf("%s not in the membership, but should be", facts.NamesWithVerb(expelled, "is", "are"))
 }
 
 func (s *situation) noCorosyncHeadline() facts.Headline {
 	daemon := &s.report.Corosync
-	why := format.TextOf(cmp.Or(daemon.Reason, "Corosync there: "+daemon.State))
+	why := format.TextOf(cmp.Or(daemon.Reason, "the state of Corosync is: "+daemon.State))
 
 	return facts.HeadlineOf("%s gets no answer from Corosync", cmp.Or(s.Local.Name, "this node")).So(why)
 }
 
 func (s *situation) limitHeadline() facts.Headline {
-	return facts.HeadlineOf("the next failures cannot be computed").So(format.Textf("%v", s.Standing.Err))
+	return facts.HeadlineOf("the impact of further failures cannot be predicted").So(format.Textf("%v", s.Standing.Err))
 }
 
 func (s *situation) threatHeadline() facts.Headline {
@@ -122,7 +122,7 @@ func repairSoon(i *checker.Incident) format.Text {
 	case i.Tolerated:
 		return format.TextOf("the fault has not ended: repair it this week")
 	case i.StaysUnusual() && !i.Worsens():
-		return format.TextOf("the round trips are steady")
+		return format.TextOf("the latency is stable")
 	}
 
 	return format.Text{}
@@ -131,7 +131,7 @@ func repairSoon(i *checker.Incident) format.Text {
 // easedHeadline names the fault that goes on, and says why the cluster is not called safe yet.
 func (s *situation) easedHeadline() facts.Headline {
 	next := &s.Standing
-	waits := format.Textf("this state ends if things stay calm; %s", next.Status.Reason)
+	waits := format.Textf("this state will clear if the cluster stays stable; %s", next.Status.Reason)
 
 	switch i := cmp.Or(s.eased, s.ended); {
 	case s.goesOn(i):
@@ -174,7 +174,7 @@ func (s *situation) repairedHeadline() facts.Headline {
 
 	h := facts.HeadlineOf(back + ", and Corosync is forming a new ring")
 	if resetting := f.Danger.Resetting; len(resetting) > 0 {
-		h = facts.HeadlineOf(back+", but the countdown on %s has not stopped yet", checker.ListNodes(resetting))
+		h = facts.HeadlineOf(back+", but the watchdog countdown on %s has not stopped yet", checker.ListNodes(resetting))
 	}
 	if s.own != nil && s.own.Reset != nil {
 		h.Detail = format.Textf("unless it stops, %s", s.own.Fence())
@@ -186,11 +186,11 @@ func (s *situation) repairedHeadline() facts.Headline {
 // unsettledHeadline says what keeps the ring from settling.
 func (s *situation) unsettledHeadline() facts.Headline {
 	if i := s.dividing; i != nil && !s.Split.Transitive && !describe.Revived(s.Facts, i) {
-		return s.summing([]format.Text{format.TextOf("any node may lose quorum: the ring cannot settle"), i.Fault.Text})
+		return s.summing([]format.Text{format.TextOf("any node may lose quorum: the ring keeps re-forming"), i.Fault.Text})
 	}
 
 	if !s.Split.Transitive {
-		return facts.HeadlineOf("some nodes cannot reach each other, and the ring does not settle").So(s.Split.Text)
+		return facts.HeadlineOf("some nodes cannot reach each other, and the ring keeps re-forming").So(s.Split.Text)
 	}
 
 	return facts.Headline{Reason: s.Split.Quorum(s.Split.Partitions[0]).Text(), Detail: s.Split.Text}
@@ -222,7 +222,7 @@ func (s *situation) lostDeviceHeadline() facts.Headline {
 	f := s.Facts
 	if next := &f.Standing; len(next.Present.NoDevice) > 0 {
 		return facts.HeadlineOf("%s", strings.Join(next.Prospect.Faults, ", and ")).
-			So(format.TextOf("in a split, a side without its vote may lose quorum"))
+			So(format.TextOf("in a split, a side without the QDevice's vote may lose quorum"))
 	}
 
 	return facts.HeadlineOf("%s packets on the way to the QDevice", facts.NamesWithVerb(f.Refs(lossyToDevice(f)), "loses", "lose")).
@@ -233,7 +233,7 @@ func (s *situation) lostDeviceHeadline() facts.Headline {
 func standaloneDetail(f *facts.Facts) format.Text {
 	pve := &f.In.Proxmox
 	if pve.Standalone != checker.No {
-		return format.TextOf("the agent begins to watch when the node creates or joins a cluster")
+		return format.TextOf("monitoring starts when the node creates or joins a cluster")
 	}
 
 	online := 0

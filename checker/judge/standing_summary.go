@@ -62,7 +62,7 @@ func withPossibleFence(f *facts.Facts, ring []checker.NodeRef, clauses []format.
 		return clauses
 	}
 
-	return append(clauses, format.Textf("%s even so: their link is too unreliable for HA", whatif.MayBeFenced(armed, len(f.Nodes))))
+	return append(clauses, format.Textf("%s nevertheless: their link is too unreliable for HA", whatif.MayBeFenced(armed, len(f.Nodes))))
 }
 
 // liesInLostNode reports whether this side keeps quorum, and knows that the fault lies in a node that it has lost.
@@ -113,7 +113,7 @@ func warningClauses(f *facts.Facts) []format.Text {
 
 	switch {
 	case own.Basis == checker.BasisUnknown:
-		return []format.Text{contact, format.TextOf("the QDevice decides who keeps quorum")}
+		return []format.Text{contact, format.TextOf("the QDevice will decide which side keeps quorum")}
 	case !own.Quorate && f.Danger.Has(outage.NoQuorum): // An earlier cut has cost it.
 		return []format.Text{contact, stoppedClause(f, here)}
 	case own.Quorate:

@@ -29,7 +29,7 @@ func TestRepairedFaultUnderRisk(t *testing.T) {
 func TestLastSeconds(t *testing.T) {
 	for left, want := range map[time.Duration]string{
 		5 * time.Second:        "pve2 will be fenced in 5 s,",
-		300 * time.Millisecond: "pve2 will be fenced any moment,",
+		300 * time.Millisecond: "pve2 will be fenced at any moment,",
 		-time.Second:           "pve2 was probably fenced,",
 	} {
 		n := checker.HANode{Reset: &checker.Until{Earliest: checker.Seconds(left), Likely: checker.Seconds(left), Latest: checker.Seconds(left)}}

@@ -130,7 +130,7 @@ func TestIsolated(t *testing.T) {
 	if roots > 0 || len(s.last.Incidents) != 1 {
 		t.Errorf("%d findings without an incident, want one incident\n%s", roots, s.log())
 	}
-	want := "if this lasts: a1 will lose quorum (1 of 5, 3 needed); the quorum of a2, a3, b1 and b2 is unknown: they may have lost each other, too"
+	want := "if this lasts: a1 will lose quorum (1 of 5, 3 needed); the quorum of a2, a3, b1 and b2 is unknown: they may also have lost contact with each other"
 	if o := s.last.Outcome; o == nil || o.Text.String() != want {
 		t.Errorf("outcome %+v, want %q", o, want)
 	}
@@ -178,7 +178,7 @@ func TestBadPairBesideToken(t *testing.T) {
 	if o := s.last.Outcome; o != nil {
 		t.Errorf("outcome %+v", o)
 	}
-	if len(s.last.Incidents) != 1 || !strings.Contains(s.last.Incidents[0].Title.String(), "the next change of the ring would expel a node") {
+	if len(s.last.Incidents) != 1 || !strings.Contains(s.last.Incidents[0].Title.String(), "the next membership change would exclude a node") {
 		t.Errorf("incidents %+v", s.last.Incidents)
 	}
 }

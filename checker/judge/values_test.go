@@ -70,17 +70,17 @@ func TestWordsOfRemedies(t *testing.T) {
 	deadline := new(checker.Seconds(40500 * time.Millisecond))
 
 	for cause, want := range map[proxmox.FenceCause]string{
-		proxmox.FenceNoQuorum:        "2. Start any nodes that are off. Do this within 40 s, to prevent the fence. Do not run `pvecm expected`",
-		proxmox.FenceRing:            "between a1 and the other nodes within 40 s, to prevent the fence. Do not kill",
-		proxmox.FenceCorosyncStopped: " on a1 within 40 s, to prevent the fence: `systemctl start corosync`",
-		proxmox.FenceCorosyncHung:    " on a1 within 40 s, to prevent the fence: `systemctl kill -s KILL corosync; systemctl restart corosync`",
-		proxmox.FencePmxcfsStopped:   " on a1 within 40 s, to prevent the fence: `systemctl start pve-cluster`",
-		proxmox.FencePmxcfsHung:      " on a1 within 40 s, to prevent the fence: `systemctl restart pve-cluster`",
-		proxmox.FenceLRMBlocked:      " on a1 within 40 s, to prevent the fence: `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-lrm`. Do not kill",
-		proxmox.FenceCRMBlocked:      " on a1 within 40 s, to prevent the fence: `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm`. Do not kill",
+		proxmox.FenceNoQuorum:        "2. Start any nodes that are off. Do this within 40 s to prevent fencing. Do not run `pvecm expected`",
+		proxmox.FenceRing:            "between a1 and the other nodes within 40 s to prevent fencing. Do not kill",
+		proxmox.FenceCorosyncStopped: " on a1 within 40 s to prevent fencing: `systemctl start corosync`",
+		proxmox.FenceCorosyncHung:    " on a1 within 40 s to prevent fencing: `systemctl kill -s KILL corosync; systemctl restart corosync`",
+		proxmox.FencePmxcfsStopped:   " on a1 within 40 s to prevent fencing: `systemctl start pve-cluster`",
+		proxmox.FencePmxcfsHung:      " on a1 within 40 s to prevent fencing: `systemctl restart pve-cluster`",
+		proxmox.FenceLRMBlocked:      " on a1 within 40 s to prevent fencing: `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-lrm`. Do not kill",
+		proxmox.FenceCRMBlocked:      " on a1 within 40 s to prevent fencing: `systemctl restart pve-cluster; systemctl kill -s CONT pve-ha-crm`. Do not kill",
 		proxmox.FenceUnrenewed:       "on a1: `systemctl status pve-cluster pve-ha-lrm`. 2. Repair that service. Do this within 40 s",
-		proxmox.FenceRepaired:        "tries again every 5 s. Do not kill",
-		proxmox.FenceKilled:          "the fence can no longer be prevented",
+		proxmox.FenceRepaired:        "retries every 5 s. Do not kill",
+		proxmox.FenceKilled:          "fencing can no longer be prevented",
 	} {
 		if got := (checker.HANode{Name: "a1", Cause: cause, Deadline: deadline}).Instruction(); !strings.Contains(got, want) {
 			t.Errorf("%s: %q lacks %q", cause, got, want)

@@ -44,7 +44,7 @@ func Device(r *checker.Report) []DeviceLine {
 
 		answers := own.Path == checker.PathUp || own.Path == checker.PathDegraded
 		if answers && slices.Contains(groups[i], own.NodeRef) {
-			lines[i].Text += fmt.Sprintf(" (%s from here, %s of the round trips lost)", format.Time(own.RTT.Duration()), format.Percent(own.LossRatio))
+			lines[i].Text += fmt.Sprintf(" (round-trip time %s from this node, %s of the probes lost)", format.Time(own.RTT.Duration()), format.Percent(own.LossRatio))
 		}
 	}
 

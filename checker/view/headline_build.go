@@ -24,7 +24,7 @@ func CurrentHeadline(r *checker.Report, agentNow time.Time) Headline {
 	case reason != "":
 		return UnknownHeadline(reason)
 	case !r.Clustered():
-		return UnknownHeadline("the agent watches hosts without Corosync")
+		return UnknownHeadline("the agent monitors hosts without Corosync")
 	}
 
 	return NewHeadline(r)
@@ -103,7 +103,7 @@ func details(r *checker.Report, s *checker.ClusterStatus, problems []problem) []
 	case n == 1, detail != "":
 		return []string{detail}
 	case down+unknown > 0:
-		return []string{fmt.Sprintf("%d of %d nodes answer no probes", down+unknown, nodes)}
+		return []string{fmt.Sprintf("%d of %d nodes do not answer probes", down+unknown, nodes)}
 	}
 
 	return []string{format.Plural(nodes, "this is the only node", fmt.Sprintf("all %d nodes reach each other", nodes))}

@@ -42,9 +42,9 @@ func showsFault(line *period.Line, now time.Time) bool {
 func lineState(line *period.Line, loss float64) string {
 	switch trips := line.RoundTrip; {
 	case loss > 0:
-		return "loses " + format.Loss(loss)
+		return "has " + format.Loss(loss) + " packet loss"
 	case line.Condition.Is(period.Delayed):
-		return format.Textf("delays by up to %s", format.RoundWait(trips.High-trips.Usual)).String()
+		return format.Textf("delays packets by up to %s", format.RoundWait(trips.High-trips.Usual)).String()
 	}
 
 	return ""
@@ -53,7 +53,7 @@ func lineState(line *period.Line, loss float64) string {
 // SlowLine is the line that a page shows with its chart.
 type SlowLine struct {
 	Since  time.Time
-	Figure string // "loses 9 %"; may be empty
+	Figure string // "has 9 % packet loss"; may be empty
 	Trend  string // may be empty
 
 	// Own is a path of the reporting node that has the fault. If there is none, Nodes have one.
@@ -172,12 +172,12 @@ func trendOf(line *period.Line, i *checker.Incident, now time.Time) string {
 	rises := i != nil && i.Unusual != nil && i.Unusual.Growing
 	switch {
 	case line.Growing, rises && i.Unusual.Gradual():
-		return "growing"
+		return "rising"
 	case line.Condition == period.Sound:
 		return ""
 	case rises, now.Sub(line.From) < steadyAfter:
-		return "too early to tell whether it grows"
+		return "too early to tell the trend"
 	}
 
-	return "steady"
+	return "stable"
 }

@@ -93,9 +93,9 @@ func TestGrowingLine(t *testing.T) {
 		growing bool
 		trend   string // Without one it is not marked.
 	}{
-		"new":     {10 * time.Second, false, "too early to tell whether it grows"},
-		"growing": {3 * time.Minute, true, "growing"},
-		"steady":  {3 * time.Minute, false, "steady"},
+		"new":     {10 * time.Second, false, "too early to tell the trend"},
+		"growing": {3 * time.Minute, true, "rising"},
+		"steady":  {3 * time.Minute, false, "stable"},
 		"usual":   {time.Hour, false, ""},
 	} {
 		r := twoNodes(minuteWith(0, 0, 0, 0))
@@ -106,7 +106,7 @@ func TestGrowingLine(t *testing.T) {
 
 		m := view.NewMatrix(r)
 		line, marked := view.WorstLine(r), m.From(1)[0].Mark() == view.Warning
-		if marked != (x.trend != "") || marked != (line != nil) || marked && (line.Trend != x.trend || line.Figure != "delays by up to 160 ms" || line.Own == nil) {
+		if marked != (x.trend != "") || marked != (line != nil) || marked && (line.Trend != x.trend || line.Figure != "delays packets by up to 160 ms" || line.Own == nil) {
 			t.Errorf("%s: marked %t, %+v", name, marked, line)
 		}
 	}

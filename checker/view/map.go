@@ -291,7 +291,7 @@ func (s *MapSite) NodeFaults() (faults []Statement) {
 			faults = append(faults, Statement{Mark: Critical, Text: n.Name + " " + n.Fenced})
 		}
 		if n.Down != "" {
-			faults = append(faults, Statement{Mark: Critical, Text: "down with " + n.Name + ": " + n.Down})
+			faults = append(faults, Statement{Mark: Critical, Text: "guests down with " + n.Name + ": " + n.Down})
 		}
 
 		for _, port := range n.Ports {

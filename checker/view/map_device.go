@@ -80,7 +80,7 @@ func deviceRank(n checker.DeviceNode) int {
 func deviceLabel(n checker.DeviceNode) string {
 	switch n.Problem {
 	case checker.DeviceLossy:
-		return "loses " + format.Percent(n.LossRatio)
+		return "has " + format.Percent(n.LossRatio) + " packet loss"
 	case checker.DeviceHeuristics:
 		return "heuristics fail"
 	case checker.DeviceUnreachable:

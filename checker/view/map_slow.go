@@ -53,21 +53,21 @@ func Figure(i *checker.Incident) string {
 
 	switch spells := figure.Interruptions; {
 	case i.Queue.OnlyJitters() && figure.Loss.Lost > 0:
-		return "jitters and loses " + format.Loss(figure.Loss.Ratio())
+		return "has jitter and " + format.Loss(figure.Loss.Ratio()) + " packet loss"
 	case i.Queue.OnlyJitters() && figure.Wait > 0:
-		return format.Textf("jitters by up to %s", format.RoundWait(figure.Wait)).String()
+		return format.Textf("has jitter of up to %s", format.RoundWait(figure.Wait)).String()
 	case i.Queue.Full():
-		return format.Textf("delays by %s", format.RoundWait(figure.Wait)).String()
+		return format.Textf("delays packets by %s", format.RoundWait(figure.Wait)).String()
 	case figure.Loss.Lost > 0:
-		return "loses " + format.Loss(figure.Loss.Ratio())
+		return "has " + format.Loss(figure.Loss.Ratio()) + " packet loss"
 	case spells.LongestDelay > spells.LongestGap:
-		return "delays by up to " + format.Round(spells.LongestDelay.Duration())
+		return "delays packets by up to " + format.Round(spells.LongestDelay.Duration())
 	case spells.LongestGap > 0:
-		return "stops for up to " + format.Round(spells.LongestGap.Duration())
+		return "has interruptions of up to " + format.Round(spells.LongestGap.Duration())
 	case incident.HeldUp(i):
-		return "delays by up to " + format.Round(i.Verdict.Largest.Duration())
+		return "delays packets by up to " + format.Round(i.Verdict.Largest.Duration())
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
-		return "stops for up to " + format.Round(i.Verdict.Largest.Duration())
+		return "has interruptions of up to " + format.Round(i.Verdict.Largest.Duration())
 	}
 
 	return ""

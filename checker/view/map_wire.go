@@ -23,7 +23,7 @@ type Wire struct {
 	// Packets are known to be lost in these directions: from the first place to the second, and back.
 	Forward, Backward bool
 
-	State     string // "up", "is down", "loses 7 %"
+	State     string // "up", "is down", "has 7 % packet loss"
 	Direction string // "from north to south", "both ways"; is empty if unknown
 	Extent    string // says which paths have a fault, or else for how long; may be empty
 	Trip      string // is the median round trip, with its jitter if that is large; may be empty
@@ -185,7 +185,7 @@ func (s *linkStates) part(bad []pair, known int) string {
 	text := fmt.Sprintf("on %d of %d paths", len(bad), known)
 	for _, node := range []int{bad[0].a, bad[0].b} {
 		if count(bad, func(p pair) bool { return p.a == node || p.b == node }) == len(bad) {
-			return text + ", all of " + s.Nodes[node].Name
+			return text + ", all at " + s.Nodes[node].Name
 		}
 	}
 
@@ -284,6 +284,6 @@ func (s *linkStates) describeLoss(w *Wire, pairs []pair, l int) {
 		w.State = lineState(worst.Line, worst.Loss)
 	}
 	if w.State == "" {
-		w.State, w.bare = "has gaps", ""
+		w.State, w.bare = "is degraded", "degraded"
 	}
 }

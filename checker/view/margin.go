@@ -47,7 +47,7 @@ func MarginBasis(r *checker.Report) string {
 		return "The wait is estimated from the longest time in which a node did not answer."
 	}
 
-	return "A model estimates the wait from the probes. When Corosync has nothing to send, it pauses for " + format.Time(r.Timeouts.Hold.Duration()) +
+	return "A model estimates the wait from the probes. When Corosync has nothing to send, it holds the token for " + format.Time(r.Timeouts.Hold.Duration()) +
 		", and that counts as a wait, too."
 }
 

@@ -214,7 +214,7 @@ func (p *Path) Short() string {
 	case p.State == checker.PathDegraded && p.Line != nil && p.Line.Condition.Is(period.Delayed):
 		return "! " + format.Round(p.RTT)
 	case p.State == checker.PathDegraded:
-		return "! has gaps"
+		return "! degraded"
 	case p.RTT > 0:
 		return format.Time(p.RTT)
 	}

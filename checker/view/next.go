@@ -66,7 +66,7 @@ func nextFailures(r *checker.Report) (rows []Next) {
 		case f.Failing:
 			row.Note = "failing now"
 		case slices.ContainsFunc(group, costsLess):
-			row.Note = f.Name + " costs the most"
+			row.Note = f.Name + " has the greatest impact"
 		}
 
 		rows = append(rows, row)
@@ -218,7 +218,7 @@ func guestsDown(c *checker.FailureCost, going checker.ResetCost) string {
 		return ""
 	}
 
-	text := fmt.Sprintf("%d %s down", down, format.Plural(down, "guest goes", "guests go"))
+	text := format.Count(down, "guest") + " will go down"
 	switch {
 	case going.Guests == down:
 		text += " with " + Names(going.Resets)
@@ -228,7 +228,7 @@ func guestsDown(c *checker.FailureCost, going checker.ResetCost) string {
 
 	switch {
 	case len(c.Keeps)+len(c.Undecided) == 0:
-		text += ", and none restarts"
+		text += ", and none will restart"
 	case managed > 0:
 		text += fmt.Sprintf("; HA manages %d of them", managed)
 	}

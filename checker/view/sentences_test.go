@@ -15,7 +15,7 @@ func TestTimelineAfterGuestsHaveMoved(t *testing.T) {
 	r := checkertest.Report(at, checkertest.Split, 5, 2)
 	r.Outcome.ResetCost.Guests, r.Outcome.ResetCost.Complete = 0, true
 
-	if got := fmt.Sprint(view.NewTimeline(r).Predicted); !strings.Contains(got, "fenced") || strings.Contains(got, "0 guests go down") {
+	if got := fmt.Sprint(view.NewTimeline(r).Predicted); !strings.Contains(got, "fenced") || strings.Contains(got, "0 guests will go down") {
 		t.Errorf("the timeline predicts %s", got)
 	}
 }
@@ -25,7 +25,7 @@ func TestLinkWithGaps(t *testing.T) {
 	r := checkertest.Report(at, checkertest.Healthy, 5, 2)
 	r.Paths[len(r.Paths)-1].State, r.Standing = checker.PathDegraded, nil
 
-	if got := fmt.Sprintf("%+v", view.NewMap(r)); !strings.Contains(got, "has gaps") || strings.Contains(got, "is has") {
+	if got := fmt.Sprintf("%+v", view.NewMap(r)); !strings.Contains(got, "is degraded") || strings.Contains(got, "is is") {
 		t.Errorf("the map is %s", got)
 	}
 }

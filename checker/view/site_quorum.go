@@ -23,7 +23,7 @@ func (b SiteQuorum) Count() string {
 		return ""
 	}
 
-	return fmt.Sprintf("%d of %d votes, needs %d", b.Votes, b.Expected, b.Needed)
+	return fmt.Sprintf("%d of %d votes, %d needed", b.Votes, b.Expected, b.Needed)
 }
 
 // Unanimous reports whether there are several sites, and all are known to have quorum with the same votes.

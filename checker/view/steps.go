@@ -37,7 +37,7 @@ func steps(r *checker.Report) []Step {
 
 	return []Step{
 		{"The token is lost", token, "All nodes wait while the ring forms again."},
-		{"Membership changes", membership, "The cluster continues without the silent nodes."},
+		{"Membership changes", membership, "The cluster continues without the unreachable nodes."},
 		{"Quorum is decided", membership, quorum},
 		resets,
 	}

@@ -56,7 +56,7 @@ func (c *Timeline) addContact(r *checker.Report, o *presentCut) {
 		when := lost.In(r.At.Location()).Format(time.TimeOnly)
 		c.Observed = append(c.Observed, Statement{When: when, Text: "Corosync lost the token."})
 	case !o.Happened:
-		text := "Corosync loses the token, and all nodes wait."
+		text := "Corosync will lose the token, and all nodes will wait."
 		c.Predicted = append(c.Predicted, Statement{When: formatCountdown(o.TokenLossIn), Text: text})
 	}
 
@@ -87,7 +87,7 @@ func (c *Timeline) addQuorum(r *checker.Report, o *presentCut) {
 	}
 
 	if !o.Transitive {
-		c.Unknown = append(c.Unknown, Statement{Text: "The ring forms again and again, and may expel any node."})
+		c.Unknown = append(c.Unknown, Statement{Text: "The ring keeps re-forming, and may exclude any node."})
 	}
 }
 
@@ -110,7 +110,7 @@ func (c *Timeline) addResets(r *checker.Report, o *presentCut) {
 
 		return
 	case ResetsNone:
-		text := "No node will be fenced, and guests keep running: HA is not active on any node without quorum."
+		text := "No node will be fenced, and guests will keep running: HA is not active on any node without quorum."
 		c.Predicted = append(c.Predicted, Statement{When: "later", Text: text})
 
 		return
@@ -148,15 +148,15 @@ func (c *Timeline) addResets(r *checker.Report, o *presentCut) {
 	// The cost counts the guests that are on those nodes now. After the fence, HA has moved some of them away.
 	overdue := cost.In != nil && cost.In.Latest <= 0
 	if reset.Text = fence.String(); cost.Complete && cost.Guests > 0 && !overdue {
-		reset.Text += fmt.Sprintf(": %d %s down", cost.Guests, format.Plural(cost.Guests, "guest goes", "guests go"))
+		reset.Text += ": " + format.Count(cost.Guests, "guest") + " will go down"
 	}
 	reset.Text += "."
 	c.Predicted = append(c.Predicted, reset)
 
 	if cost.Complete && cost.Restarts+cost.Short+cost.Stuck > 0 {
-		text := fmt.Sprintf("HA restarts %s on other nodes%s.", format.Count(cost.Restarts, "guest"), cost.Caveats())
+		text := fmt.Sprintf("HA will restart %s on other nodes%s.", format.Count(cost.Restarts, "guest"), cost.Caveats())
 		if cost.Stuck > 0 {
-			text += fmt.Sprintf(" %d cannot start anywhere.", cost.Stuck)
+			text += fmt.Sprintf(" %d cannot start on any node.", cost.Stuck)
 		}
 		c.Predicted = append(c.Predicted, Statement{When: "afterwards", Text: text})
 	}

@@ -160,7 +160,7 @@ func TestBoardCharts(t *testing.T) {
 			{"labels": `{cluster="fine",instance="a",peer="b",window="1m"}`, "value": 0.015625},
 			{"labels": `{cluster="cut",instance="a",peer="b",window="1m"}`, "value": 1},
 		},
-		"Loss by direction/B":           {{"labels": `{cluster="fine"}`, "value": 0}},
+		"Packet loss by direction/B":    {{"labels": `{cluster="fine"}`, "value": 0}},
 		"Time until a node is fenced/A": {{"labels": `{cluster="cut",node="b"}`, "value": 40}},
 		"Time left to repair/A":         {{"labels": `{cluster="cut",node="b"}`, "value": 26}},
 	} {

@@ -33,16 +33,16 @@ The agents are real; the daemons lose links, token and quorum by Corosync's own 
 the same as in 'quorumwatch top'. The web page is at http://127.0.0.1:8412, and another node's view
 at /nodes/b1/.
 
---tour and --room show more of the product, once, in about five minutes: a filled month, a cut,
-the return to Safe, a link that loses packets, and each message as it is sent.
+--tour and --room show more of the product, once, in about five minutes: a 30-day report, a network
+partition, the return to Safe, a link with packet loss, and each notification as it is sent.
 
---worsening shows in six minutes a line that gets worse: it jitters, loses packets, and becomes the
-last link. The agents warn, and say that nodes may be fenced.
+--worsening shows a degrading link in six minutes: it develops jitter and packet loss, and becomes
+the only working link. The agents alert, and report that nodes may be fenced.
 
 --night plays one bad night twice, in about nine minutes. In the first, nobody acts on the alert,
 and nodes are fenced. In the second, the administrator disarms HA in time, and they are not.
 
---send sends the messages to a receiver of your configuration, so that you see them on your phone.
+--send sends notifications to a receiver of your configuration, so that you see them on your phone.
 They are about the cluster "demo". An alert that is open when you stop the demo stays open there.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
@@ -59,11 +59,11 @@ They are about the cluster "demo". An alert that is open when you stop the demo 
 	flags.StringSliceVar(&c.Listen, "listen", []string{"127.0.0.1:8412"}, "`addresses` to serve reports and metrics on; empty: none")
 	flags.DurationVar(&length, "for", 0, "stop after this `time` (default: run until Ctrl-C)")
 	flags.BoolVar(&c.Device, "device", false, "show sites a and b with a QDevice in place of site c")
-	flags.BoolVar(&c.Tour, "tour", false, "show a tour with three sites: a month, messages, a cut, and a slow fault with its cure")
+	flags.BoolVar(&c.Tour, "tour", false, "show a tour with three sites: a 30-day report, notifications, a network partition, and packet loss until it is repaired")
 	flags.BoolVar(&c.Room, "room", false, "show that tour with three nodes in one room")
-	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a line gets worse, until nodes may be fenced")
+	flags.BoolVar(&c.Worsening, "worsening", false, "show a tour in which a link degrades until nodes may be fenced")
 	flags.BoolVar(&c.Night, "night", false, "show one bad night twice: nobody acts on the alert, and then somebody does")
-	flags.StringVar(&send, "send", "", "send the messages to the receiver of the configuration with this `name`")
+	flags.StringVar(&send, "send", "", "send notifications to the configured receiver with this `name`")
 	flags.StringVar(&p.configFile, "config", "", configUsage)
 	flags.BoolVar(&plain, "plain", false, "print changes line by line, as without a terminal")
 	cmd.MarkFlagsMutuallyExclusive("device", "tour", "worsening", "night")

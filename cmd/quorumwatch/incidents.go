@@ -42,14 +42,14 @@ func newIncidentsCommand(p *process) *cobra.Command {
 		Short: "List open and past incidents, or show the timeline of one",
 		Long: `incidents lists the incidents of this node's agent, or of the one at --agent: open ones, worst
 first, and the last 50 that ended, newest first. With a KEY or --timeline, each has the URL of its
-page, and a timeline with its first sign, its development and its consequences.
+page, and a timeline with its first symptom, its development and its impact.
 
-With --since or a KEY it searches all that the agent keeps, up to 1000. A key names a place, so
-several incidents can have it; 'last' stands for the newest incident. With a KEY the command also
-prints the outages and the lost packets of the newest one.
+With --since or a KEY it searches all that the agent keeps, up to 1000. A key identifies the nodes
+and the link, so several incidents can share it; 'last' stands for the newest incident. With a KEY
+the command also prints the outages and the lost packets of the newest one.
 
-If a message was wrong, --redact writes a file for a bug report: the newest incident, or that with
-the KEY, with its messages, its trace, the settings and the versions. The file has no names,
+If an alert was wrong, --redact writes a file for a bug report: the newest incident, or that with
+the KEY, with its notifications, its trace, the settings and the versions. The file has no names,
 addresses or guests, and nothing is sent.`,
 		Example: `  quorumwatch incidents
   quorumwatch incidents --since 30d
@@ -211,7 +211,7 @@ func (out incidentWriter) incident(i checker.Incident, state string) {
 		fmt.Fprintf(w, "  next: %s\n", format.Plain(i.Advice.String()))
 	}
 	if i.Muted != "" {
-		fmt.Fprintf(w, "  no messages: %s\n", format.Plain(i.Muted))
+		fmt.Fprintf(w, "  notifications muted: %s\n", format.Plain(i.Muted))
 	}
 	if !out.timelines {
 		return
@@ -261,7 +261,7 @@ func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent,
 		out.Table(stops)
 	}
 
-	periods := [][]string{{"PERIOD (UTC)", "LENGTH", "LOST OUT", "LOST BACK", "ROUND TRIP", "ONE IN TEN"}}
+	periods := [][]string{{"PERIOD (UTC)", "LENGTH", "LOST OUT", "LOST BACK", "ROUND TRIP", "90TH PERCENTILE"}}
 	for _, p := range f.Periods {
 		periods = append(periods, []string{
 			p.From.UTC().Format(time.DateTime), format.Round(p.Length()), format.Percent(p.Out.Ratio()), format.Percent(p.Back.Ratio()),
@@ -282,7 +282,7 @@ func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent,
 	out.Table(packets)
 
 	out.Line("")
-	out.Line("For a provider: quorumwatch report --incident %s > proof.html", key)
+	out.Line("For a provider report: quorumwatch report --incident %s > proof.html", key)
 
 	_, err = out.WriteTo(r.out)
 	return err

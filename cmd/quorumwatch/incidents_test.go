@@ -28,7 +28,7 @@ func TestWriteIncidents(t *testing.T) {
 	want := `2026-03-01 02:10:00  incident 3,4  critical for 60.0 s
   the network to site b is down�[2J
   next: repair the line
-  no messages: silence until 04:00: maintenance
+  notifications muted: silence until 04:00: maintenance
     02:10:00.0  first sign
     02:10:01.2  critical
 

@@ -38,10 +38,10 @@ func newStatusCommand(p *process) *cobra.Command {
 	s := &statusRun{process: p}
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Is the cluster safe now? For people, and for monitoring",
-		Long: `status prints the state, what to do, and the map. With --all it adds what each next failure would
-cost, the margin, every path, and what to improve. It only reads the agent's report, and never waits
-for Corosync or /etc/pve.
+		Short: "Show whether the cluster is safe now, and what to do",
+		Long: `status prints the cluster status, the recommended action, and a map of the sites and links. With
+--all it adds the impact of each further failure, the token timeout margin, every path, and possible
+improvements. It only reads the agent's report, and never waits for Corosync or /etc/pve.
 
 With several --agent, or with the key clusters in the configuration, it prints one line for each
 cluster, the worst first (docs/clusters.md).
@@ -50,7 +50,7 @@ With --line it prints one line unless the cluster is Safe, and ends within 0.3 s
 uses that (docs/monitors.md).
 
 Exit status: 0 OK, 1 warning, 2 critical or no answer from the agent, 3 unknown or an error, such as
-a mistake in the configuration. Of several clusters the worst counts, in the order 2, 1, 3, 0.`,
+a mistake in the configuration. For several clusters it is the worst, in the order 2, 1, 3, 0.`,
 		Example: `  quorumwatch status
   quorumwatch status --all
   quorumwatch status --agent pve1 --agent pve7 --agent-token file:/etc/quorumwatch/pve.token
@@ -71,7 +71,7 @@ a mistake in the configuration. Of several clusters the worst counts, in the ord
 		"(default: all configured clusters, else this node's)")
 
 	flags := cmd.Flags()
-	flags.BoolVar(&s.all, "all", false, "also print the next failures, the margin, every path, and what to improve")
+	flags.BoolVar(&s.all, "all", false, "also print the impact of further failures, the margin, every path, and what to improve")
 	flags.BoolVar(&s.line, "line", false, "print one line about this node's cluster, or that of --agent; nothing if it is Safe")
 	flags.BoolVar(&s.nagios, "nagios", false, "print in the format of Nagios, Icinga and others")
 	flags.BoolVar(&s.checkmk, "checkmk", false, "print in the format of a local check of Checkmk")

@@ -61,7 +61,7 @@ func (s *statusRun) findLine(ctx context.Context) (banner.Line, error) {
 	wait := cmp.Or(s.timeout, lineWait)
 	line, err := within(ctx, wait, func(ctx context.Context) (banner.Line, error) { return s.askLine(ctx, wait) })
 	if errors.Is(err, context.DeadlineExceeded) {
-		return unknownLine(whatif.Bad, "The agent does not answer in time; try 'quorumwatch status'"), nil
+		return unknownLine(whatif.Bad, "The agent did not answer in time; try 'quorumwatch status'"), nil
 	}
 
 	return line, err
@@ -88,7 +88,7 @@ func (s *statusRun) askLine(ctx context.Context, wait time.Duration) (banner.Lin
 	case mayBeAlone && (err != nil || len(reading.Report.Cluster.Nodes) == 0):
 		return banner.Line{}, nil
 	case errors.Is(err, syscall.ECONNREFUSED) && !s.agents.named():
-		return unknownLine(whatif.Bad, "The agent does not run; start it with '"+agentapi.StartCommand+"'"), nil
+		return unknownLine(whatif.Bad, "The agent is not running; start it with '"+agentapi.StartCommand+"'"), nil
 	case failed && !errors.Is(err, context.DeadlineExceeded):
 		return unknownLine(whatif.Bad, "There is no report: "+failure.Brief), nil
 	case err != nil:

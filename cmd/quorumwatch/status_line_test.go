@@ -93,7 +93,7 @@ func TestStatusLineGivesUp(t *testing.T) {
 
 	start := time.Now()
 	status, out, _ := runCommand(t, "status", "--line", config)
-	if took := time.Since(start); status != 2 || !strings.Contains(out, "does not answer in time") || took > overviewWait {
+	if took := time.Since(start); status != 2 || !strings.Contains(out, "did not answer in time") || took > overviewWait {
 		t.Errorf("status %d after %v: %s", status, took, out)
 	}
 }

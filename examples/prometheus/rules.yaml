@@ -37,7 +37,7 @@ groups:
         expr: |
           group by (cluster, instance) (quorumwatch_standing{state="not-safe"} == 1)
             or group by (cluster, instance) (quorumwatch_outage unless on (cluster, instance) quorumwatch_outage_recovered == 1)
-      # The clusters that are seen to be well: a current report shows a working cluster, and no agent sees a danger.
+      # The clusters that are known to be healthy: a current report shows a working cluster, and no agent sees a danger.
       # The agents of `quorumwatch mesh` have no cluster status, so their measurements count instead.
       - record: cluster:quorumwatch_well:info
         expr: |
@@ -47,7 +47,7 @@ groups:
                 or quorumwatch_path_up unless on (cluster, instance) quorumwatch_standing
             )
           ) unless on (cluster) instance:quorumwatch_danger:info
-      # The clusters that are not seen to be well. Their alerts do not end.
+      # The clusters that are not known to be healthy. Their alerts do not end.
       - record: cluster:quorumwatch_in_doubt:info
         expr: group by (cluster) (cluster:quorumwatch_reporting:count) unless cluster:quorumwatch_well:info
 
@@ -59,7 +59,7 @@ groups:
               and on (cluster, instance) instance:quorumwatch_reporting:info
           )
             or max by (cluster) (last_over_time(cluster:quorumwatch_silence_end:seconds[1d])) and cluster:quorumwatch_reporting:count
-      # 1 from the first step of an orderly shutdown until the cluster is well again and HA runs.
+      # 1 from the first step of an orderly shutdown until the cluster is healthy again and HA runs.
       - record: cluster:quorumwatch_shut_down:bool
         expr: |
           min by (cluster) (quorumwatch_shutting_down and on (cluster, instance) instance:quorumwatch_reporting:info) == 1
@@ -69,7 +69,7 @@ groups:
       - record: cluster:quorumwatch_muted:info
         expr: group by (cluster) (cluster:quorumwatch_silence_end:seconds > time() or cluster:quorumwatch_shut_down:bool == 1 or cluster:quorumwatch_retired:info)
 
-      # 1 from a danger until the cluster is seen to be well. While QuorumwatchClusterDown fires, that alert stands for the outage.
+      # 1 from a danger until the cluster is known to be healthy. While QuorumwatchClusterDown fires, that alert stands for the outage.
       - record: cluster:quorumwatch_not_safe:bool
         expr: |
           (
@@ -83,7 +83,7 @@ groups:
         expr: |
           group by (cluster) (max_over_time(cluster:quorumwatch_reporting:count[1m]) == 0)
             and cluster:quorumwatch_reporting:count offset 1m == 0
-      # 1 from then until the cluster is seen to be well. Agents that vanish in the first ten minutes of an outage are part of that
+      # 1 from then until the cluster is known to be healthy. Agents that vanish in the first ten minutes of an outage are part of that
       # outage, and page no second time. Later they do, because one failed node can keep an outage open for days.
       - record: cluster:quorumwatch_down:bool
         expr: |
@@ -169,7 +169,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: at risk: one more failure would do more harm than usual, or a token timeout is expected soon"
+          summary: "{{ $labels.cluster }}: the cluster is at risk: one more failure would have a greater impact than usual, or a token timeout is expected soon"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/standing.md"
       - alert: QuorumwatchNoReserve
         expr: |
@@ -178,7 +178,7 @@ groups:
             or group by (cluster) (ALERTS{alertname="QuorumwatchNoReserve",alertstate="firing"}) and on (cluster) cluster:quorumwatch_in_doubt:info
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: no vote may be lost, and the token was delayed by more than half of the token timeout"
+          summary: "{{ $labels.cluster }}: the cluster has no spare vote, and the token was delayed by more than half of the token timeout"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#margin"
       - alert: QuorumwatchLowMargin
         expr: |
@@ -188,7 +188,7 @@ groups:
         keep_firing_for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: the worst token gap of the last 10 minutes left {{ $value | humanizePercentage }} of the timeout"
+          summary: "{{ $labels.cluster }}: only {{ $value | humanizePercentage }} of the token timeout remained after the longest wait for the token in the last 10 minutes"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#margin"
       - alert: QuorumwatchNoSpareVote
         expr: |
@@ -198,7 +198,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: the loss of one more vote costs the quorum"
+          summary: "{{ $labels.cluster }}: the cluster will lose quorum if one more vote is lost"
           runbook_url: "https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum"
       - alert: QuorumwatchDeviceLost
         expr: |

@@ -42,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: "c: the worst token gap of the last 10 minutes left 40% of the timeout"
+              summary: "c: only 40% of the token timeout remained after the longest wait for the token in the last 10 minutes"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#margin
       - {eval_time: 49m, alertname: QuorumwatchNoReserve}
       - eval_time: 51m
@@ -50,14 +50,14 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations:
-              summary: "c: no vote may be lost, and the token was delayed by more than half of the token timeout"
+              summary: "c: the cluster has no spare vote, and the token was delayed by more than half of the token timeout"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#margin
       - eval_time: 66m
         alertname: QuorumwatchNoSpareVote
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: "c: the loss of one more vote costs the quorum"
+              summary: "c: the cluster will lose quorum if one more vote is lost"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/runbooks.md#quorum
       - {eval_time: 74m, alertname: QuorumwatchQuorumLost}
       - eval_time: 76m
@@ -130,7 +130,7 @@ tests:
         exp_alerts: &at-risk
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: "c: at risk: one more failure would do more harm than usual, or a token timeout is expected soon"
+              summary: "c: the cluster is at risk: one more failure would have a greater impact than usual, or a token timeout is expected soon"
               runbook_url: https://github.com/quorumwatch/quorumwatch/blob/main/docs/standing.md
       - {eval_time: 4m, alertname: QuorumwatchAtRisk, exp_alerts: *at-risk} # A worse state does not resolve it.
       - {eval_time: 4m, alertname: QuorumwatchNoReserve}

@@ -18,9 +18,9 @@ func deviceAccount(f *facts.Facts, fault deviceFault, where incident.Target) acc
 
 	switch {
 	case !known:
-		a.add(incident.EffectLastKnown, format.Textf("that is the last known state"))
+		a.add(incident.EffectLastKnown, format.Textf("this is the last known state"))
 	case fault.problem == checker.DeviceLossy:
-		a.add(incident.EffectVotes, format.Textf("the vote may drop out, and every change of membership waits for it"))
+		a.add(incident.EffectVotes, format.Textf("its vote may be lost, and every membership change waits for that vote"))
 	case fault.problem == checker.DeviceHeuristics:
 		a.add(incident.EffectAtStake, format.Textf("in an even split the QDevice prefers a side whose heuristics pass"))
 	default:
@@ -39,12 +39,12 @@ func deviceHeadline(f *facts.Facts, fault deviceFault, where incident.Target) fo
 	switch fault.problem {
 	case checker.DeviceUnreachable:
 		if everyPathDown(f, fault.problem) {
-			return format.Textf("no node reaches the QDevice %s", host)
+			return format.Textf("no node can reach the QDevice %s", host)
 		}
 		return format.Textf("%s cannot reach the QDevice %s", place, host)
 	case checker.DeviceClosed:
 		if everyPathDown(f, fault.problem) {
-			return format.Textf("corosync-qnetd does not listen on the QDevice %s", host)
+			return format.Textf("corosync-qnetd is not listening on the QDevice %s", host)
 		}
 		return format.Textf("the port of the QDevice %s is closed for %s", host, place)
 	case checker.DeviceLossy:
@@ -70,7 +70,7 @@ func devicePastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	switch i.Peak.Cause {
 	case incident.DeviceUnreachable:
 		if i.Peak.Everywhere {
-			return format.Textf("no node reached %s", device)
+			return format.Textf("no node could reach %s", device)
 		}
 		return format.Textf("%s could not reach %s", place, device)
 	case incident.DeviceLoss:
@@ -138,7 +138,7 @@ func withoutDevice(f *facts.Facts, fault deviceFault) (votes, impact format.Text
 
 	h := votequorum.History{Quorum: q.Quorum, Expected: q.Expected, Members: members}
 	without := config.Outcome(h, members, false)
-	votes = format.Textf("that leaves %s with %d of %d votes, %d needed",
+	votes = format.Textf("this leaves %s with %d of %d votes, %d needed",
 		who, without.Votes, without.Expected, without.Needed)
 
 	sites := membersBySite(f)
@@ -146,7 +146,7 @@ func withoutDevice(f *facts.Facts, fault deviceFault) (votes, impact format.Text
 	case !without.Quorate:
 		votes.Addf(": no quorum")
 	case config.Spare(h, members, false).Nodes == 0:
-		votes.Addf(": no quorum after the loss of one node")
+		votes.Addf(": the loss of one node would mean the loss of quorum")
 	case len(sites) == 2:
 		impact = format.Textf("if the network between the sites fails, %s", wouldSplit(f, sites[0], sites[1]))
 	}

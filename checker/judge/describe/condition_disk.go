@@ -26,7 +26,7 @@ func DiskStopsPmxcfs(f *facts.Facts) bool {
 
 // DiskConditions reports the system disks on which pmxcfs cannot write, or soon will not.
 func DiskConditions(f *facts.Facts) []Condition {
-	const fenced = "a node with HA is fenced about a minute after that"
+	const fenced = "a node with active HA will be fenced about a minute later"
 
 	disks := worstDisks(f)
 	if len(disks) == 0 {
@@ -48,19 +48,19 @@ func DiskConditions(f *facts.Facts) []Condition {
 	case checker.DiskLow:
 		c.Severity, in.Action = checker.Warning, incident.ActionFreeSpace
 		fault.Text = format.Textf("the system disk of %s is nearly full, with %d MiB free", names, least>>20)
-		effect = "when it is full, pmxcfs stops, and " + fenced
+		effect = "when it is full, pmxcfs will stop, and " + fenced
 	case checker.DiskFull:
 		in.Action, in.Command = incident.ActionFreeSpace, checker.RestartPmxcfs
 		fault.Text = format.Textf("the system disk of %s is full", names)
-		effect = "the first failed write stops pmxcfs, and " + fenced
+		effect = "the first failed write will stop pmxcfs, and " + fenced
 	case checker.DiskFrozen:
 		in.Action, in.Command = incident.ActionThawDisk, checker.ThawDisk
 		fault.Text = format.Textf("the system disk of %s is frozen or hangs", names)
-		effect = "the next write blocks pmxcfs, and " + fenced
+		effect = "the next write will block pmxcfs, and " + fenced
 	default:
 		in.Action, in.Command = incident.ActionRestartAfterDisk, checker.RestartPmxcfs
-		fault.Text = format.Textf("pmxcfs on %s has stopped writing after an error of its disk", names)
-		effect = "no guest can be started or changed there, and a node with HA is fenced"
+		fault.Text = format.Textf("pmxcfs on %s has stopped writing after a disk error", names)
+		effect = "no guest can be started or changed there, and a node with active HA will be fenced"
 	}
 	c.Account.add(incident.EffectAtStake, format.TextOf(effect))
 

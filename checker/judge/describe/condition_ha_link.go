@@ -109,7 +109,7 @@ func faultInUse(f *facts.Facts, path incident.Path, where incident.Target) incid
 
 	state := "is healthy"
 	if f.Damage[backup] != facts.NoKnownHarm {
-		state = "loses packets, too"
+		state = "also loses packets"
 	}
 	const text = "%s is too unreliable for HA, but Corosync keeps using it. The backup link %d %s"
 

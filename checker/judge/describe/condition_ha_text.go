@@ -14,8 +14,8 @@ func HAAccount(f *facts.Facts, stuck []facts.HAWait) account {
 
 	switch fault := stuck[0].Fault; fault {
 	case incident.HAManager:
-		a.Fault.Text = format.TextOf("no HA manager works")
-		a.add(incident.EffectAtStake, format.TextOf("HA moves no guest, and restarts none if a node fails"))
+		a.Fault.Text = format.TextOf("no HA manager is working")
+		a.add(incident.EffectAtStake, format.TextOf("HA cannot move guests, and will not restart them if a node fails"))
 	case incident.HALRM:
 		state := "is dead or stuck"
 		if allStopped(stuck) {
@@ -28,7 +28,7 @@ func HAAccount(f *facts.Facts, stuck []facts.HAWait) account {
 	}
 
 	if f.Health.Blind {
-		a.add(incident.EffectLastKnown, format.TextOf("that is the last known state"))
+		a.add(incident.EffectLastKnown, format.TextOf("this is the last known state"))
 	}
 
 	return a
@@ -48,7 +48,7 @@ func (a *account) addLRMEffects(f *facts.Facts, stuck []facts.HAWait) {
 	if len(waiting) > 0 {
 		a.add(incident.EffectGuests, format.Textf("HA cannot start, stop or move %s", format.Few(waiting)))
 	}
-	a.add(incident.EffectAtStake, format.TextOf("a guest that HA recovers there stays down"))
+	a.add(incident.EffectAtStake, format.TextOf("any guest that HA recovers to such a node will stay down"))
 }
 
 // addGuests describes guests that stay in the same state.
@@ -59,13 +59,13 @@ func (a *account) addGuests(stuck []facts.HAWait, nodes []checker.NodeRef) {
 	}
 
 	fault, them := stuck[0].Fault, format.Plural(len(ids), "it", "them")
-	a.Fault.Text = format.Textf("%s %s in the HA state %s", format.Few(ids), format.Plural(len(ids), "stays", "stay"), string(fault))
+	a.Fault.Text = format.Textf("%s %s in the HA state %s", format.Few(ids), format.Plural(len(ids), "is stuck", "are stuck"), string(fault))
 
 	switch fault {
 	case incident.HAFence:
-		a.add(incident.EffectGuests, format.Textf("HA cannot restart %s until the manager gets the lock of %s", them, checker.ListNodes(nodes)))
+		a.add(incident.EffectGuests, format.Textf("HA cannot restart %s until the manager acquires the lock of %s", them, checker.ListNodes(nodes)))
 	case incident.HARecovery:
-		a.add(incident.EffectGuests, format.Textf("HA finds no node for %s", them))
+		a.add(incident.EffectGuests, format.Textf("HA cannot find a node for %s", them))
 	default:
 		a.add(incident.EffectGuests, format.Textf("HA no longer starts or moves %s", them))
 	}

@@ -38,7 +38,7 @@ func hostPastFault(i *checker.Incident, nodes, lasted string) format.Text {
 	case incident.KindPort:
 		return format.Textf("a port of %s was faulty for %s", nodes, lasted)
 	case incident.KindDisk:
-		return format.Textf("the system disk of %s lacked space or did not write for %s", nodes, lasted)
+		return format.Textf("the system disk of %s was short of space or not writable for %s", nodes, lasted)
 	case incident.KindStorage:
 		return format.Textf("%s reported no status for %s", nodes, lasted)
 	}

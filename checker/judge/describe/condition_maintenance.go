@@ -17,7 +17,7 @@ func maintenanceConditions(f *facts.Facts) []Condition {
 	c := Condition{Condition: incident.KindMaintenance.Condition(checker.Warning, l.Since)}
 	c.Nodes, c.instruction = nodes, endMaintenance(f, nodes)
 	c.Account.Fault = incident.Fault{Where: c.instruction.Target, Text: maintenanceText(f, nodes, l)}
-	c.Account.add(incident.EffectAtStake, format.TextOf("HA starts no guest there, also after the failure of another node"))
+	c.Account.add(incident.EffectAtStake, format.TextOf("HA will not start guests there, even if another node fails"))
 
 	return []Condition{c}
 }

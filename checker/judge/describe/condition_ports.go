@@ -86,9 +86,9 @@ func PortCondition(f *facts.Facts, ports []nodePort) Condition {
 
 	switch {
 	case len(endangered) > 0:
-		c.Account.add(incident.EffectAtStake, format.Textf("one more cable cuts %s off", eitherOf(slices.Compact(endangered))))
+		c.Account.add(incident.EffectAtStake, format.Textf("if one more cable fails, %s will be cut off", eitherOf(slices.Compact(endangered))))
 	case len(links) > 0:
-		c.Account.add(incident.EffectAtStake, format.Textf("one more cable takes %s down there", linkWords(links)))
+		c.Account.add(incident.EffectAtStake, format.Textf("if one more cable fails, %s will go down there", linkWords(links)))
 	}
 
 	return c

@@ -50,7 +50,7 @@ func disarmedFindings(f *facts.Facts) []checker.Finding {
 
 // DisarmedAccount describes HA that is disarmed, or is being disarmed. It has one effect.
 func DisarmedAccount(f *facts.Facts) (a account) {
-	state, effect := "disarmed", "no node is fenced, and HA restarts no guest"
+	state, effect := "disarmed", "no node will be fenced, and HA will not restart any guest"
 	if f.In.Proxmox.HA.State == proxmox.HADisarming {
 		state, effect = "disarming", "a node whose watchdog is still open can be fenced"
 	}
@@ -74,7 +74,7 @@ func awayAccount(f *facts.Facts, ids []uint32, l facts.Lapse) (a account) {
 	if len(nodes) == 1 && l.Forgotten() {
 		a.Fault.Text = format.Textf("%s has not answered for %s", agents, format.Rough(l.Lasted))
 	}
-	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but no probe measures %s paths",
+	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but %s paths are not monitored",
 		facts.NamesWithVerb(nodes, "is", "are"), format.Plural(len(nodes), "its", "their")))
 
 	return a
@@ -88,9 +88,9 @@ func HALapse(f *facts.Facts) format.Text {
 	case f.Protection.Disarmed.Active() && f.In.Proxmox.HA.State == proxmox.HADisarming:
 		return DisarmedAccount(f).Fault.Text
 	case f.Protection.Disarmed.Active():
-		return format.Textf("%s and restarts no guest", DisarmedAccount(f).Fault.Text)
+		return format.Textf("%s and will not restart any guest", DisarmedAccount(f).Fault.Text)
 	case len(lrms) > 1 && allStopped(lrms): // Older versions of Proxmox VE have no other way. That becomes a fault of HA's daemons.
-		return format.TextOf("HA is stopped and restarts no guest")
+		return format.TextOf("HA is stopped and will not restart any guest")
 	}
 
 	return format.Text{}

@@ -10,7 +10,7 @@ import (
 // This file reminds people to undo the emergency step.
 
 // KeepRelief replaces all advice to reload Corosync while the step is needed.
-const KeepRelief = "do not reload Corosync or change corosync.conf until the last link is repaired: a reload discards the emergency timers"
+const KeepRelief = "do not reload Corosync or change corosync.conf until the only working link is repaired: a reload discards the emergency timers"
 
 // reliefConditions reports timers of the step that seem forgotten.
 func reliefConditions(f *facts.Facts) []Condition {
@@ -22,7 +22,7 @@ func reliefConditions(f *facts.Facts) []Condition {
 	c := Condition{Condition: incident.KindRelief.Condition(checker.Warning, l.Since)}
 	c.Nodes, c.instruction = f.Relieved, endRelief(f)
 	c.Account.Fault = incident.Fault{Where: c.instruction.Target, Text: reliefText(f)}
-	c.Account.add(incident.EffectAtStake, format.TextOf("Corosync takes longer to notice a failed node"))
+	c.Account.add(incident.EffectAtStake, format.TextOf("Corosync takes longer to detect a failed node"))
 
 	return []Condition{c}
 }

@@ -27,7 +27,7 @@ func replicationConditions(f *facts.Facts) []Condition {
 		Command: incident.Command{"pvesr", "status"},
 	}
 	c.Account.Fault = incident.Fault{Where: c.instruction.Target, Text: replicationText(f)}
-	c.Account.add(incident.EffectAtStake, format.TextOf("if its node fails, a guest loses all that is newer than its replica"))
+	c.Account.add(incident.EffectAtStake, format.TextOf("if its node fails, a guest will lose all data written since its last replication"))
 
 	return []Condition{c}
 }
@@ -42,10 +42,10 @@ func replicationText(f *facts.Facts) format.Text {
 
 	fails, whose := "the replication of "+worst.Guest+" keeps failing", "its replica"
 	if jobs > 1 {
-		fails, whose = format.Count(jobs, "replication")+" keep failing", "the replica of "+worst.Guest
+		fails, whose = format.Count(jobs, "replication job")+" keep failing", "the replica of "+worst.Guest
 	}
 	if worst.Synced.IsZero() {
-		return format.Textf("%s, and %s was never made", fails, whose)
+		return format.Textf("%s, and %s was never created", fails, whose)
 	}
 
 	return format.Textf("%s, and %s is %s old", fails, whose, format.Rough(max(f.Now.Sub(worst.Synced), 0)))

@@ -28,14 +28,14 @@ func spareConditions(f *facts.Facts) []Condition {
 		c.Account.add(incident.EffectVotes, format.Textf("%s missing", facts.NamesWithVerb(missing, "is", "are")))
 		c.instruction = incident.Instruction{Action: incident.ActionBringBack, Target: checker.NodesTarget(missing...)}
 	} else {
-		c.Account.add(incident.EffectVotes, format.Textf("the QDevice does not vote"))
+		c.Account.add(incident.EffectVotes, format.Textf("the QDevice is not providing its vote"))
 		c.instruction = incident.Instruction{Action: incident.ActionRepairDevice, Target: deviceHost(f)}
 	}
 	c.Account.Fault.Where = c.instruction.Target
 	if facts.ForcedQuorum(f) { // The missing nodes must stay off.
 		c.instruction = ForcedInstruction(f)
 	}
-	c.Account.add(incident.EffectAtStake, format.Textf("if one more node fails, the cluster loses quorum"))
+	c.Account.add(incident.EffectAtStake, format.Textf("if one more node fails, the cluster will lose quorum"))
 
 	return []Condition{c}
 }

@@ -41,7 +41,7 @@ func StorageConditions(f *facts.Facts) []Condition {
 	c.instruction = incident.Instruction{Action: incident.ActionRestoreStorage, Target: checker.NodesTarget(nodes...), Command: listMounts}
 	c.Account.Fault = incident.Fault{
 		Where: c.instruction.Target,
-		Text:  format.Textf("%s no status: a storage hangs there, or pvestatd does not run", facts.NamesWithVerb(nodes, "reports", "report")),
+		Text:  format.Textf("%s no status: a storage hangs there, or pvestatd is not running", facts.NamesWithVerb(nodes, "reports", "report")),
 	}
 
 	if len(starting) > 0 {

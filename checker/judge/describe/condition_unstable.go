@@ -38,7 +38,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	const unstable = "the cluster is unstable: "
 	switch hosts := f.Refs(slices.Compact(stalled)); {
 	case len(hosts) > 0 && longest.Duration() >= f.CutAfter:
-		c.Account.Fault.Text = format.Textf(unstable+"%s stood still for up to %s, and the cluster %s", checker.ListNodes(hosts), longest, count)
+		c.Account.Fault.Text = format.Textf(unstable+"%s stalled for up to %s, and the cluster %s", checker.ListNodes(hosts), longest, count)
 		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: checker.NodesTarget(hosts...)}
 	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.IsLocal():
 		paths := alarming[0].Fault.Where
@@ -52,7 +52,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 		c.instruction = readLogs(f)
 	}
 
-	c.Account.add(incident.EffectOther, format.Textf("if that happens again, a message follows only if a node stays without quorum, or is about to be fenced"))
+	c.Account.add(incident.EffectOther, format.Textf("if this happens again, you will be notified only if a node stays without quorum, or is about to be fenced"))
 	if c.instruction.Action != incident.ActionReadLog {
 		c.Account.Fault.Where = c.instruction.Target
 		c.instruction.Avoid = incident.AvoidCorosyncRestart

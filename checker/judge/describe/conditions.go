@@ -123,7 +123,7 @@ func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
 	case incident.KindAgentAway:
 		return format.Textf("%s ran without an agent for %s", nodes, lasted)
 	case incident.KindHAManager:
-		return format.Textf("no HA manager worked for %s", lasted)
+		return format.Textf("no HA manager was working for %s", lasted)
 	case incident.KindHALRM:
 		return format.Textf("pve-ha-lrm on %s did not work for %s", nodes, lasted)
 	case incident.KindHAFence, incident.KindHARecovery, incident.KindHAError:

@@ -21,13 +21,13 @@ func Emergency(f *facts.Facts) *checker.Emergency {
 
 	switch needed := len(f.Writes.Last) > 0; {
 	case needed && len(step.Apply) > 0 && len(lacking) > 0:
-		const text = "last resort: the line below sets emergency timers on %s, from any node. It can come too late. Then disarm HA: %s"
+		const text = "last resort: run the command below on any node to set emergency timers on %s. It may come too late. Then disarm HA: %s"
 
 		return &checker.Emergency{Text: format.Textf(text, facts.GroupOf(f, f.Refs(lacking)), disarm), Command: onNodes(f, lacking, step.Apply)}
 	case needed:
-		return &checker.Emergency{Text: format.Textf("last resort: disarm HA: %s. After the repair, %s", disarm, arm)}
+		return &checker.Emergency{Text: format.Textf("as a last resort, disarm HA: %s. After the repair, %s", disarm, arm)}
 	case len(f.Relieved) > 0 && len(step.Undo) > 0 && !facts.NeedsRelief(f):
-		return &checker.Emergency{Text: format.TextOf("the line below undoes the emergency step, from any node"), Command: onNodes(f, f.Relieved, step.Undo)}
+		return &checker.Emergency{Text: format.TextOf("to undo the emergency step, run the command below on any node"), Command: onNodes(f, f.Relieved, step.Undo)}
 	}
 
 	return nil

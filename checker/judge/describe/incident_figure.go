@@ -76,7 +76,7 @@ func shortWait(f *facts.Facts, i *checker.Incident) string {
 func lossFault(i *checker.Incident, where incident.Target) incident.Fault {
 	present, past := "%s %s", "%s %s"
 	if i.Cause == incident.Delay {
-		present, past = "%s delays packets, and %s", "%s delayed packets, and %s"
+		present, past = "%s has high latency, and %s", "%s had high latency, and %s"
 	}
 
 	name, line := checker.PathsText(where), &incident.PersistentFault{Loss: i.Figure.Loss}

@@ -15,7 +15,7 @@ func impactOfFailure(f *facts.Facts, i *checker.Incident) format.Text {
 		return format.Text{}
 	}
 	if slices.ContainsFunc(f.DeadPairs, func(p facts.Pair) bool { return i.Place.Separates(p[0], p[1]) }) {
-		return format.Textf("the token does not take this path now, but the next change of the ring would expel a node")
+		return format.Textf("the token does not use this path now, but the next membership change would exclude a node")
 	}
 
 	// Divide the members into those on this side of the fault and those beyond it. Bystanders are at neither end of a bad path.
@@ -38,7 +38,7 @@ func impactOfFailure(f *facts.Facts, i *checker.Incident) format.Text {
 	case len(here) == 0 || len(there) == 0:
 		return format.Text{}
 	case bystanders && len(i.Across) > 0:
-		return format.Textf("if it fails, other nodes still reach both ends, so the ring may re-form again and again")
+		return format.Textf("if it fails, other nodes will still reach both ends, so the ring may keep re-forming")
 	}
 	return format.Textf("if it fails, %s", wouldSplit(f, here, there))
 }

@@ -150,11 +150,11 @@ func (h lineHabit) String() string {
 	}
 
 	if h.line.Uneven() && len(parts) > 0 {
-		parts[0] += fmt.Sprintf(", a loss that rose and fell %d times", h.line.Peaks.Count)
+		parts[0] += fmt.Sprintf(", in %d separate peaks", h.line.Peaks.Count)
 	}
 
 	if s := h.line.Interruptions; s.Count > 0 {
-		what := verb("has", "had") + " gaps of up to " + format.Round(s.LongestGap.Duration())
+		what := verb("has", "had") + " interruptions of up to " + format.Round(s.LongestGap.Duration())
 		if s.LongestDelay > s.LongestGap {
 			what = verb("delays", "delayed") + " packets by up to " + format.Round(s.LongestDelay.Duration())
 		}
@@ -169,9 +169,9 @@ func (tell Describer) addOutlook(a *account, i *checker.Incident) {
 
 	switch {
 	case ofLine && i.Line.TokenLoss.Telling():
-		a.add(incident.EffectOutlook, format.Textf("the fault costs Corosync its token %s", howOften(*i.Line.TokenLoss)))
+		a.add(incident.EffectOutlook, format.Textf("the fault causes a token timeout %s", howOften(*i.Line.TokenLoss)))
 	case !ofLine && i.Outlook != nil && i.Outlook.TokenLoss.Telling():
-		a.add(incident.EffectOutlook, format.Textf("if this continues, Corosync loses its token %s", howOften(i.Outlook.TokenLoss)))
+		a.add(incident.EffectOutlook, format.Textf("if this continues, a token timeout is expected %s", howOften(i.Outlook.TokenLoss)))
 	}
 
 	if ofLine && i.Line.Flaps > 0 {
@@ -183,16 +183,16 @@ func (tell Describer) addOutlook(a *account, i *checker.Incident) {
 func TokenRisk(f *facts.Facts, i *checker.Incident) format.Text {
 	switch risk := i.Verdict.Risk; {
 	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
-		return format.Textf("the fault costs Corosync its token %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
+		return format.Textf("the fault causes a token timeout %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
 	case i.Steady:
-		return format.TextOf("the fault costs Corosync its token now and then")
+		return format.TextOf("the fault causes occasional token timeouts")
 	case i.TokenLosses > 0:
-		return format.Textf("the fault has cost Corosync its token %s", rules.TimesText(i.TokenLosses))
+		return format.Textf("the fault has caused a token timeout %s", rules.TimesText(i.TokenLosses))
 	case !facts.FaultLasts(f, i):
-		return format.TextOf("it is likely to come again")
+		return format.TextOf("the fault is likely to recur")
 	}
 
-	return format.TextOf("the fault can cost Corosync its token")
+	return format.TextOf("the fault can cause a token timeout")
 }
 
 // howOften words a rate.

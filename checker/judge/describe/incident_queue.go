@@ -206,7 +206,7 @@ func explainingQueue(all []seenQueue, i *checker.Incident) incident.Queue {
 func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) incident.Fault {
 	q := i.Queue
 	if q.Longest == 0 {
-		return faultOf(where, "%s delays packets", "%s delayed packets", checker.PathsText(where))
+		return faultOf(where, "%s has high latency", "%s had high latency", checker.PathsText(where))
 	}
 
 	name := checker.QueuePlace(q, where)
@@ -217,19 +217,19 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 		perTrip = ""
 	}
 
-	present, past := "%s delays packets: they wait %s%s", "%s delayed packets: they waited up to %s%s"
+	present, past := "%s has high latency: packets wait %s%s", "%s had high latency: packets waited up to %s%s"
 	switch {
 	case q.Loaded():
-		present, past = "%s is full: packets wait %s%s", "%s was full: packets waited up to %s%s"
+		present, past = "%s is congested: packets wait %s%s", "%s was congested: packets waited up to %s%s"
 	case q.Jitters:
-		present, past = "%s jitters: packets wait up to %s%s", "%s jittered: packets waited up to %s%s"
+		present, past = "%s has high jitter: packets wait up to %s%s", "%s had high jitter: packets waited up to %s%s"
 	}
 
 	fault := incident.Fault{Where: where, Past: format.Textf(past, name, format.RoundWait(q.Longest), perTrip)}
 
 	switch wait, loss := format.RoundWait(i.Figure.Wait), i.Figure.Loss; {
 	case q.OnlyJitters() && loss.Lost >= period.EnoughLost:
-		fault.Text = format.Textf("%s jitters, and loses %s of its packets: the others wait up to %s%s", name, format.Loss(loss.Ratio()), wait, perTrip)
+		fault.Text = format.Textf("%s has high jitter, and loses %s of its packets: the others wait up to %s%s", name, format.Loss(loss.Ratio()), wait, perTrip)
 	case q.Full(), q.OnlyJitters(): // Jitter lets some packets pass in time.
 		fault.Text = format.Textf(present, name, wait, perTrip)
 	default:
@@ -240,7 +240,7 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 
 // detourFault describes a wait that has not ended, but counts as distance.
 func detourFault(where incident.Target, longer time.Duration) incident.Fault {
-	const words = "%s seems to have a longer route: each round trip still takes %s more"
+	const words = "%s seems to have a longer route: each round trip still takes %s longer"
 
 	return faultOf(where, words, words, checker.PathsText(where), format.RoundWait(checker.Seconds(longer)))
 }
@@ -252,12 +252,12 @@ func BlameQueue(f *facts.Facts, i *checker.Incident, clause format.Text) format.
 		return i.Fault.Text
 	}
 
-	does := "delays packets"
+	does := "has high latency"
 	switch {
 	case i.Queue.Loaded():
-		does = "is full"
+		does = "is congested"
 	case i.Queue.Jitters:
-		does = "jitters"
+		does = "has high jitter"
 	}
 	return format.Textf("%s, because %s %s", clause, checker.QueuePlace(i.Queue, i.Fault.Where), does)
 }

@@ -180,7 +180,7 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 			}
 		}
 	}
-	running.add(incident.EffectCountdown, moreNodes(counting, "is counting down", "are counting down"))
+	running.add(incident.EffectCountdown, moreNodes(counting, "has a watchdog countdown", "have a watchdog countdown"))
 
 	over := len(ended.Effects)
 	ended.Effects = ended.Effects[:min(over, maxResetClauses)]

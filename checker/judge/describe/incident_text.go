@@ -113,7 +113,7 @@ func IsOver(f *facts.Facts, i *checker.Incident) bool {
 // addProspects adds what may follow from a fault that lasts, and has not divided the cluster.
 func (tell Describer) addProspects(a *account, i *checker.Incident) {
 	if tell.Ring.Unsettled {
-		a.add(incident.EffectUnsettled, format.Textf("the ring forms again and again"))
+		a.add(incident.EffectUnsettled, format.Textf("the ring keeps re-forming"))
 	}
 	if len(i.Place.Side) == 0 {
 		return
@@ -121,7 +121,7 @@ func (tell Describer) addProspects(a *account, i *checker.Incident) {
 
 	lastLink := onLastLink(tell.Facts, i, tell.Open)
 	if lastLink {
-		a.add(incident.EffectLastLink, format.Textf("it is the last working link there"))
+		a.add(incident.EffectLastLink, format.Textf("it is the only working link between these nodes"))
 	}
 	a.add(incident.EffectMayFence, mayFence(tell.Facts, i))
 	tell.addOutlook(a, i)
@@ -153,9 +153,9 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	name := checker.PathsText(where)
 	switch cause := i.Cause; {
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Seen.Count > 1:
-		return faultOf(where, "%s stopped for up to %s", "%s stopped for up to %s", name, i.Verdict.Largest)
+		return faultOf(where, "%s was interrupted for up to %s", "%s was interrupted for up to %s", name, i.Verdict.Largest)
 	case i.Verdict.Kind == policy.Gap && i.Verdict.Largest > 0:
-		return faultOf(where, "%s stopped for %s", "%s stopped for %s", name, i.Verdict.Largest)
+		return faultOf(where, "%s was interrupted for %s", "%s was interrupted for %s", name, i.Verdict.Largest)
 	case cause == incident.Cut && !facts.FaultLasts(f, i):
 		return faultOf(where, "%s was down", "%s was down", name)
 	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.
@@ -167,9 +167,9 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
 	case silentAfterDelay(i) && i.Queue.Jitters:
-		return faultOf(where, "%s jittered, and now nothing passes", "%s jittered, and then nothing passed", name)
+		return faultOf(where, "%s had high jitter, and is now down", "%s had high jitter, and then went down", name)
 	case silentAfterDelay(i):
-		return faultOf(where, "%s delayed packets, and now nothing passes", "%s delayed packets, and then nothing passed", name)
+		return faultOf(where, "%s had high latency, and is now down", "%s had high latency, and then went down", name)
 	case cause == incident.Delay && i.Probes.Lost > 0:
 		return lossFault(i, where)
 	case cause == incident.Delay && !i.Queue.Full() && facts.AddedDistance(f, i) > 0:
@@ -183,7 +183,7 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	case cause == incident.Flows:
 		return faultOf(where, "%s loses"+flows, "%s lost"+flows, name)
 	case silent:
-		return faultOf(where, "%s lost packets, and now nothing passes", "%s lost packets, and then nothing passed", name)
+		return faultOf(where, "%s lost packets, and is now down", "%s lost packets, and then went down", name)
 	}
 
 	return lossFault(i, where)
@@ -265,7 +265,7 @@ func nodeFault(f *facts.Facts, i *checker.Incident) incident.Fault {
 	case cause == incident.Watchdog:
 		return faultOf(where, "%s did not renew its watchdog", "%s did not renew its watchdog", name)
 	case name == "" && i.Result.Fate != "": // Nodes have left cleanly.
-		return faultOf(incident.Target{}, "too few votes are left", "too few votes were left")
+		return faultOf(incident.Target{}, "too few votes remain", "too few votes remained")
 	case name == "":
 		return faultOf(incident.Target{}, "the ring had a fault"+unexplained, "the ring had a fault"+unexplained)
 	}

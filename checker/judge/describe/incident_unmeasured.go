@@ -47,7 +47,7 @@ func unmeasuredText(f *facts.Facts, l *facts.LastSeen, where incident.Target) fo
 	case l.Cause == incident.Cut:
 		did = "was down"
 	case l.Cause == incident.Delay:
-		did = "had a high latency"
+		did = "had high latency"
 	case l.Cause == incident.MTU:
 		did = "dropped large packets"
 	case l.Loss > 0:

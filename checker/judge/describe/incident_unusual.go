@@ -29,24 +29,24 @@ func aboutRise(i *checker.Incident) bool {
 func riseFault(rise *policy.Rise, loss period.Count, where incident.Target) incident.Fault {
 	name, figures := checker.PathsText(where), checker.RiseText(*rise)
 
-	present, past := "is slow", "was slow"
+	present, past := "has elevated latency", "had elevated latency"
 	if rise.Jitters {
-		present, past = "jitters", "jittered"
+		present, past = "has high jitter", "had high jitter"
 	}
 	if rise.Growing && rise.Gradual() {
 		present = "is getting worse"
 	}
 	if loss.Lost >= period.EnoughLost {
-		present += " and loses " + format.Loss(loss.Ratio())
+		present += " and loses " + format.Loss(loss.Ratio()) + " of its packets"
 	}
 
 	fault := incident.Fault{
 		Where: where,
-		Text:  format.Textf("%s %s: round trips take %s", name, present, figures),
-		Past:  format.Textf("%s %s, and round trips take %s again", name, past, checker.UsualText(*rise)),
+		Text:  format.Textf("%s %s: round-trip time %s", name, present, figures),
+		Past:  format.Textf("%s %s, and its round-trip time is %s again", name, past, checker.UsualText(*rise)),
 	}
 	if rise.Lasting { // It does not end, but becomes the usual.
-		fault.Past = format.Textf("%s still %s, which now counts as usual: round trips take %s", name, present, figures)
+		fault.Past = format.Textf("%s still %s, which now counts as normal: round-trip time %s", name, present, figures)
 	}
 
 	return fault
@@ -56,26 +56,26 @@ func riseFault(rise *policy.Rise, loss period.Count, where incident.Target) inci
 func courseOf(rise *policy.Rise) string {
 	switch {
 	case !rise.Growing:
-		return "are steady"
+		return "is stable"
 	case rise.Gradual():
-		return "have grown for " + format.Rough(rise.GrownFor.Duration())
+		return "has been rising for " + format.Rough(rise.GrownFor.Duration())
 	}
 
-	return "may still grow"
+	return "may still rise"
 }
 
 // RiseRisk says what follows from an incident whose round trips grow.
 func RiseRisk(i *checker.Incident) format.Text {
 	if i.TokenLosses > 0 {
-		return format.TextOf("the fault has cost Corosync its token")
+		return format.TextOf("the fault has caused a token timeout")
 	}
 
-	return format.TextOf("if the fault gets worse, it can cost Corosync its token")
+	return format.TextOf("if the fault gets worse, it can cause a token timeout")
 }
 
 // addRise adds unusual round trips to an incident that is about something else.
 func addRise(a *account, i *checker.Incident) {
 	if i.StaysUnusual() && !aboutRise(i) && i.Queue.Longest == 0 {
-		a.add(incident.EffectSecondFault, format.Textf("its round trips take %s, and %s", checker.RiseText(*i.Unusual), courseOf(i.Unusual)))
+		a.add(incident.EffectSecondFault, format.Textf("its round-trip time is %s, and %s", checker.RiseText(*i.Unusual), courseOf(i.Unusual)))
 	}
 }

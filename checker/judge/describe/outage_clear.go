@@ -25,13 +25,13 @@ func allClear(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []forma
 	case len(missing.Nodes) > 0:
 		over = format.Textf("this fault has ended, but %s %s still missing", missing, missing.Verb("is", "are"))
 	case o.ToldLastLink() && len(o.Fences) == 0 && !off.IsZero():
-		over = format.Textf("the danger of a fence is over: %s", off)
+		over = format.Textf("the risk of fencing is over: %s", off)
 	case o.ToldLastLink() && len(o.Fences) == 0:
-		over = format.TextOf("the danger of a fence is over")
+		over = format.TextOf("the risk of fencing is over")
 	case a.Divided, len(o.Fences) > 0:
-		over = format.TextOf("the cluster is whole again")
+		over = format.TextOf("the membership is complete again")
 	case countedDown:
-		over = format.TextOf("no watchdog counts down any more")
+		over = format.TextOf("all watchdog countdowns have stopped")
 	default:
 		over = format.TextOf("the cluster did not split")
 	}

@@ -115,7 +115,7 @@ func guestsClause(f *facts.Facts, fences []outage.Reset) format.Text {
 	}
 
 	down := guests - len(again)
-	runs := format.Textf("%s %s again", format.Count(len(again), "guest"), format.Plural(len(again), "runs", "run"))
+	runs := format.Textf("%s %s running again", format.Count(len(again), "guest"), format.Plural(len(again), "is", "are"))
 	switch where := facts.GroupOf(f, hosts); where.Kind {
 	case incident.TargetAllNodes:
 	case incident.TargetSite:

@@ -169,11 +169,11 @@ func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
 	var first format.Text
 	switch who := facts.GroupOf(f, r.Stopped); {
 	case r.BothSides && r.ForcedFor > 0:
-		first = format.Textf("both sides%s had quorum for %s: look for guests that ran twice", checker.HedgeWord(!r.BothSeen), forced)
+		first = format.Textf("both sides%s had quorum for %s: check whether any guest ran twice", checker.HedgeWord(!r.BothSeen), forced)
 	case r.BothSides:
-		first = format.Textf("both sides had quorum: look for guests that ran twice")
+		first = format.Textf("both sides had quorum: check whether any guest ran twice")
 	case r.ForcedFor > 0:
-		first = format.Textf("quorum was forced for %s: if the other side ran, guests may have run twice", forced)
+		first = format.Textf("quorum was forced for %s: if the other side was running, guests may have run twice", forced)
 	case len(r.Stopped) == 0, i.Cause.IsLocal(): // The fault of a node itself says more than its missing quorum.
 		return nil
 	case wereOff(i):

@@ -49,7 +49,7 @@ func Absence(f *facts.Facts, lost checker.NodeGroup) format.Text {
 // Silence says whether silent nodes run.
 func Silence(f *facts.Facts, lost checker.NodeGroup) format.Text {
 	runs := func(g checker.NodeGroup) format.Text {
-		return format.Textf("%s %s cut off", g, g.Verb("runs, but is", "run, but are"))
+		return format.Textf("%s %s cut off", g, g.Verb("is running, but is", "are running, but are"))
 	}
 	unknown := func(g checker.NodeGroup) format.Text {
 		return format.Textf("%s %s down or cut off", g, g.Verb("is", "are"))
@@ -72,5 +72,5 @@ func WhichRuns(f *facts.Facts, lost checker.NodeGroup) string {
 		return ""
 	}
 
-	return ", which still " + lost.Verb("runs", "run")
+	return ", which " + lost.Verb("is", "are") + " still running"
 }

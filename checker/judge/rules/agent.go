@@ -57,7 +57,7 @@ func silentAgentFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 		return found
 	}
 
-	found.Title.Addf(", but its host reports that only the agent is gone (port closed)")
+	found.Title.Addf(", but its host reports that only the agent has stopped (port closed)")
 	found.Severity = finding.Grade(peer.Knet != checker.KnetConnected)
 	if peer.Knet != checker.KnetConnected && f.Clustered {
 		addDetail(&found, "knet cannot confirm it")
@@ -83,7 +83,7 @@ func neverHeardFindings(f *facts.Facts, peer *facts.Peer) []checker.Finding {
 		found.Severity = checker.Warning
 		found.Title = format.Textf("%s has never answered", peer.Node.Name)
 		found.Advice = "run 'quorumwatch mesh' or 'quorumwatch reflect' there with the same key, " +
-			"and let UDP port " + checker.ProbePort + " pass in both directions"
+			"and allow UDP port " + checker.ProbePort + " in both directions"
 	}
 	return []checker.Finding{found}
 }
@@ -102,7 +102,7 @@ func silentLinkFindings(f *facts.Facts, peer *facts.Peer) []checker.Finding {
 				Severity: checker.Info,
 				Subject:  subject(peer, path),
 				Since:    path.Since,
-				Title:    format.Textf("probes to %s on link %d are not answered, but knet's are", name, link),
+				Title:    format.Textf("probes to %s on link %d are not answered, but knet's pings are", name, link),
 				Evidence: format.Values{"knet": path.Knet, "silent_for": path.Gap},
 			})
 		case !path.Heard && path.Knet == checker.KnetConnected && f.Ago(path.Obs.Since) >= facts.HelloTime:
@@ -111,7 +111,7 @@ func silentLinkFindings(f *facts.Facts, peer *facts.Peer) []checker.Finding {
 				Severity: checker.Info,
 				Subject:  subject(peer, path),
 				Since:    path.Obs.Since,
-				Title:    format.Textf("probes to %s on link %d were never answered, but knet's are", name, link),
+				Title:    format.Textf("probes to %s on link %d were never answered, but knet's pings are", name, link),
 				Evidence: format.Values{"knet": path.Knet},
 			})
 		}

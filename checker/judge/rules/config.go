@@ -64,12 +64,12 @@ func configErrorFinding(f *facts.Facts) checker.Finding {
 		Code:     checker.CodeConfigError,
 		Severity: checker.Warning,
 		Subject:  "corosync.conf",
-		Title:    format.Textf("corosync.conf cannot be used, the last good one stays in force: %s", f.In.ConfigErr),
+		Title:    format.Textf("corosync.conf cannot be used, so the last valid file stays in effect: %s", f.In.ConfigErr),
 	}
 
 	if len(f.Nodes) == 0 {
 		found.Title = format.Textf(
-			"corosync.conf cannot be used, and no good one was read before, so nothing is monitored: %s", f.In.ConfigErr)
+			"corosync.conf cannot be used, and no valid file was read before, so nothing is monitored: %s", f.In.ConfigErr)
 		found.Advice = "correct the file; `corosync -t` checks it. The agent reads it again when it changes"
 	}
 	return found

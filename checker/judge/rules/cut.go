@@ -57,7 +57,7 @@ func cutFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	}
 
 	if peer.Basis == "" && f.In.Probing.Flooded {
-		addDetail(&found, "only probes show it, and their port is flooded")
+		addDetail(&found, "only the probes show this, and the probe port is flooded")
 	}
 	if others := seenByOthers(f, peer); others != "" {
 		found.Evidence["other_nodes"] = others

@@ -76,7 +76,7 @@ func queueFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fi
 	var full string
 	switch {
 	case q.AtPort():
-		full = strings.TrimSpace("this node's port "+q.Port) + " is full, and "
+		full = strings.TrimSpace("this node's port "+q.Port) + " is congested, and "
 	case q.Loaded():
 		full = "a queue is full, and "
 	}
@@ -128,7 +128,7 @@ func slowness(f *facts.Facts, w *stats.Window) (checker.Severity, format.Text) {
 	case w.RTT.Count < 50:
 		return checker.OK, format.Text{}
 	case f.Clustered && w.RTT.P99 >= f.Timers.TokenRetransmit:
-		return checker.Warning, format.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)",
+		return checker.Warning, format.Textf("the 99th percentile of the round-trip time is %s, which reaches the token's retransmit timer (%s)",
 			w.RTT.P99, f.Timers.TokenRetransmit)
 	}
 
@@ -137,7 +137,7 @@ func slowness(f *facts.Facts, w *stats.Window) (checker.Severity, format.Text) {
 	if !matters && spread < leastSpread(f) {
 		return checker.OK, format.Text{}
 	}
-	return finding.Grade(matters), format.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
+	return finding.Grade(matters), format.Textf("the round-trip time varies between %s and %s", w.RTT.P50, w.RTT.P99)
 }
 
 // leastSpread returns the least difference between round trips that is reported.
@@ -172,7 +172,7 @@ func ruleUnusual(f *facts.Facts) (all []checker.Finding) {
 			Code:     checker.CodePathUnusual,
 			Severity: checker.Warning,
 			Subject:  subject(peer, path),
-			Title:    format.Textf("%s link %d: round trips take %s", peer.Node.Name, path.Obs.Link, checker.RiseText(r)),
+			Title:    format.Textf("%s link %d: the round-trip time is %s", peer.Node.Name, path.Obs.Link, checker.RiseText(r)),
 			Path:     f.Edge(path),
 			Since:    r.Since,
 			Evidence: format.Values{
@@ -209,9 +209,9 @@ func ruleDistance(f *facts.Facts) []checker.Finding {
 			Code:     checker.CodePathDelay,
 			Severity: checker.Info,
 			Subject:  finding.LinkSubject(link.Number),
-			Title:    format.Textf("link %d: a round trip takes up to %s", link.Number, worst),
+			Title:    format.Textf("link %d: the round-trip time is up to %s", link.Number, worst),
 			Details: []format.Text{format.Textf(
-				"Proxmox documents %d ms, and considers %d ms unlikely to be stable with more than three nodes",
+				"Proxmox requires a latency below %d ms, and considers %d ms unlikely to be stable with more than three nodes",
 				proxmox.SupportedRTT.Milliseconds(), proxmox.UnstableRTT.Milliseconds())},
 			Evidence: format.Values{"peers": strings.Join(far, " "), "p50": worst},
 		})

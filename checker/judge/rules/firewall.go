@@ -33,13 +33,13 @@ func ruleFirewall(f *facts.Facts) []checker.Finding {
 		Severity: checker.Info,
 		Subject:  "probes",
 		Title: format.Textf("a firewall drops probes from other source ports on %d of %d paths: "+
-			"faulty members of bonds are not found, and `mtu` and `check --own` get no answer", filtered, len(f.Paths)),
+			"faulty bond members cannot be detected, and `mtu` and `check --own` get no answer", filtered, len(f.Paths)),
 		Evidence: format.Values{"paths": filtered + blocked},
 	}
 	if blocked > 0 {
 		needed = slices.Concat(needed, f.In.Firewall.Out)
 		found.Severity = checker.Warning
-		found.Title = format.Textf("the firewall of this node lets Corosync pass, but no probes: %d of %d paths are not monitored",
+		found.Title = format.Textf("the firewall of this node allows Corosync's packets, but blocks the probes: %d of %d paths are not monitored",
 			blocked, len(f.Paths))
 	}
 

@@ -42,11 +42,11 @@ func ruleFlows(f *facts.Facts) []checker.Finding {
 			found.Advice = "look at the receive buffers and drops of the probe ports with `ss -uam`; " +
 				"if unrelated traffic causes the drops, look for a faulty member of a bond or an equal-cost path"
 		case path.Knet == checker.KnetDisconnected:
-			addDetail(&found, "Corosync's own packets are among them: knet has the link down")
+			addDetail(&found, "Corosync's own packets are among them: knet reports the link as down")
 		case path.Knet == checker.KnetConnected && flows.Loss < takesLinkDown:
 			addDetail(&found, "Corosync's own packets may be among them")
 		case path.Knet == checker.KnetConnected:
-			addDetail(&found, "Corosync's own packets pass: knet has the link up")
+			addDetail(&found, "Corosync's own packets pass: knet reports the link as up")
 		}
 		all = append(all, found)
 	}

@@ -69,7 +69,7 @@ func gapFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Find
 // unprobedGapFinding describes a link that knet has lost, and on which no agent answers.
 func unprobedGapFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	down := f.Ago(path.State.KnetSince)
-	title := format.Textf("%s link %d: knet has had it down for %s", peer.Node.Name, path.Obs.Link, down)
+	title := format.Textf("%s link %d: knet has reported it as down for %s", peer.Node.Name, path.Obs.Link, down)
 
 	return checker.Finding{
 		Code:     checker.CodePathGap,

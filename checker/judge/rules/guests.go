@@ -25,7 +25,7 @@ func ruleReserve(f *facts.Facts) []checker.Finding {
 	}
 
 	if worst.StorageLoss.Reason != "" {
-		found.Advice = "put the guests' disks on a storage that outlasts " + worst.Name + ", or replicate them"
+		found.Advice = "put the guests' disks on a storage that survives the failure of " + worst.Name + ", or replicate them"
 	}
 
 	var others []string
@@ -35,7 +35,7 @@ func ruleReserve(f *facts.Facts) []checker.Finding {
 		}
 	}
 	if len(others) > 0 {
-		addDetail(&found, "guests of %s are also at stake", format.Few(others))
+		addDetail(&found, "guests of %s are also at risk", format.Few(others))
 	}
 
 	return []checker.Finding{found}
@@ -54,7 +54,7 @@ func ruleReplication(f *facts.Facts) (all []checker.Finding) {
 		}
 
 		if r.Synced.IsZero() {
-			addDetail(&found, "it has never made a replica")
+			addDetail(&found, "it has never created a replica")
 		} else {
 			addDetail(&found, "the replica is %s old", format.Rough(max(f.Now.Sub(r.Synced), 0)))
 		}

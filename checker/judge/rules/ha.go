@@ -34,7 +34,7 @@ func ruleFence(f *facts.Facts) []checker.Finding {
 			found.Details = append(found.Details, checker.GuestsGoDown(n.Guests))
 		}
 		if n.Certain {
-			addDetail(&found, "that can no longer be prevented")
+			addDetail(&found, "this can no longer be prevented")
 		}
 		if id := f.NodeID(n.Name); id != 0 {
 			found.Path = PathOfNode(id)

@@ -52,7 +52,7 @@ func ruleKnet(f *facts.Facts) []checker.Finding {
 
 // unusedLinkFinding describes one of several links that knet does not use.
 func unusedLinkFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
-	title := format.Textf("knet has link %d to %s down, but probes pass", path.Obs.Link, peer.Node.Name)
+	title := format.Textf("knet reports link %d to %s as down, but probes pass", path.Obs.Link, peer.Node.Name)
 
 	return checker.Finding{
 		Code:     checker.CodeKnetDown,

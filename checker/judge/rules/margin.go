@@ -26,7 +26,7 @@ func ruleMargin(f *facts.Facts) []checker.Finding {
 
 	var all []checker.Finding
 	if t := f.Virtual.Trend; t != nil && t.Falling && len(f.Cuts) == 0 {
-		title := format.Textf("the longest wait for the token has grown from %s to %s within the hour, and its timeout is %s",
+		title := format.Textf("the longest wait for the token has grown from %s to %s within the last hour, and the token timeout is %s",
 			t.GapBefore, t.GapNow, f.Token)
 		all = append(all, checker.Finding{
 			Code:     checker.CodeMarginFalling,
@@ -94,14 +94,14 @@ func lowMarginFinding(f *facts.Facts, w *margin.Window) checker.Finding {
 	case w.TokenLosses > 0:
 		found.Title = format.Textf("Corosync lost the token %s in the last 10 min", TimesText(w.TokenLosses))
 	case w.LossShare > 0 && w.Threatened():
-		found.Title = format.Textf("in the last 10 min the network was so bad that Corosync could have lost the token")
+		found.Title = format.Textf("in the last 10 min the network was unreliable enough to cause a token timeout")
 	default:
-		found.Title = format.Textf("the token stayed away for up to %s in the last 10 min, and its timeout is %s", w.Gap, f.Token)
+		found.Title = format.Textf("the longest wait for the token in the last 10 min was %s, and the token timeout is %s", w.Gap, f.Token)
 	}
 
 	if w.From.ID != 0 {
 		hop := format.Textf("%s to %s on link %d", w.From.Name, w.To.Name, w.Link)
-		addDetail(&found, "it was delayed from %s", hop)
+		addDetail(&found, "the token was delayed on the path from %s", hop)
 		found.Evidence["hop"] = hop
 		found.Evidence["hop_cause"] = w.Cause
 		found.Evidence["at"] = w.At.Format("15:04:05")

@@ -31,7 +31,7 @@ func holeFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	}
 
 	if path.Obs.Largest.Both == 0 {
-		found.Title.Addf("packets of %d bytes are lost, small ones pass: some hop has a smaller MTU and does not report it",
+		found.Title.Addf("packets of %d bytes are lost, but small ones pass: a hop has a smaller MTU and does not report it",
 			full.Size)
 	} else {
 		addLargest(&found, f, path)

@@ -51,7 +51,7 @@ func dropFinding(reason string, n uint64) checker.Finding {
 			"To see the senders: tcpdump -ni any udp port " + checker.ProbePort
 	}
 	if reason == probe.SendFailed.String() {
-		found.Advice = "this host could not send its replies: its port is full or down, or its firewall refuses them"
+		found.Advice = "this host could not send its replies: its port is congested or down, or its firewall refuses them"
 	}
 	return found
 }
@@ -66,6 +66,6 @@ func ruleKey(f *facts.Facts) []checker.Finding {
 		Code:     checker.CodeProbeKey,
 		Severity: checker.Warning,
 		Subject:  "key",
-		Title:    format.Textf("the key for probes cannot be used: %s", f.In.KeyErr),
+		Title:    format.Textf("the probe key cannot be used: %s", f.In.KeyErr),
 	}}
 }

@@ -53,7 +53,7 @@ func noQuorumFindings(f *facts.Facts) []checker.Finding {
 			Code:     checker.CodeWaitForAll,
 			Severity: checker.Warning,
 			Subject:  "quorum",
-			Title:    format.Textf("votequorum waits for all %d votes", q.Expected),
+			Title:    format.Textf("votequorum is waiting for all %d votes", q.Expected),
 			Details:  []format.Text{format.Textf("%d %s present", q.Total, verb)},
 		})
 	}
@@ -66,12 +66,12 @@ func noSpareFinding(f *facts.Facts) checker.Finding {
 		Code:     checker.CodeNoSpareVotes,
 		Severity: finding.Grade(missing),
 		Subject:  "quorum",
-		Title:    format.Textf("no further node may be lost: %s", describeVotes(&f.Daemon.Quorum)),
+		Title:    format.Textf("the cluster cannot tolerate the loss of another node: %s", describeVotes(&f.Daemon.Quorum)),
 		Evidence: format.Values{"spare_votes": f.Daemon.Spare.Votes},
 	}
 
 	if !missing {
-		addDetail(&found, "the configuration allows no more")
+		addDetail(&found, "this follows from the configuration")
 	}
 	return found
 }

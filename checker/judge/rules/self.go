@@ -72,12 +72,12 @@ func ruleSelf(f *facts.Facts) []checker.Finding {
 // succeed, so only a failure that lasts is a warning.
 func ruleReceivers(f *facts.Facts) (all []checker.Finding) {
 	if f.In.Self.NoReceiver && f.Clustered && f.Local.Name != "" {
-		title := format.Textf("%s has no receiver, so it sends no message about a fault", f.Local.Name)
+		title := format.Textf("%s has no receiver, so it cannot send notifications", f.Local.Name)
 		all = append(all, checker.Finding{Code: checker.CodeNoReceiver, Severity: checker.Info, Subject: "alerts", Title: title})
 	}
 
 	if f.In.Self.Unconfirmed && f.Clustered && f.Local.Name != "" {
-		title := format.Textf("no receiver has confirmed a message from %s yet, so an alert may reach nobody", f.Local.Name)
+		title := format.Textf("no receiver has confirmed a notification from %s yet, so an alert may reach nobody", f.Local.Name)
 		all = append(all, checker.Finding{Code: checker.CodeUnconfirmed, Severity: checker.Info, Subject: "alerts", Title: title})
 	}
 
@@ -87,7 +87,7 @@ func ruleReceivers(f *facts.Facts) (all []checker.Finding) {
 			Severity: finding.Grade(f.Ago(d.Since) >= undeliveredAfter),
 			Subject:  d.Receiver,
 			Since:    d.Since,
-			Title:    format.Textf("the last message to %s has failed", d.Receiver),
+			Title:    format.Textf("the last notification to %s has failed", d.Receiver),
 			Evidence: format.Values{"answer": d.Error},
 		})
 	}
@@ -111,13 +111,13 @@ func ruleUndelivered(f *facts.Facts) []checker.Finding {
 		Severity: checker.Critical,
 		Subject:  "alerts",
 		Since:    u.Since,
-		Title:    format.Textf("messages reach nobody: for %s no receiver has delivered the one about a critical incident", waited),
+		Title:    format.Textf("notifications reach nobody: for %s, no receiver has delivered the alert about a critical incident", waited),
 		Evidence: format.Values{"answers": u.Why},
 	}
 	if u.HandedOver {
 		found.Severity = checker.Warning
-		found.Title = format.Textf("it is unknown whether the message about a critical incident reached anybody: it was only handed over")
-		found.Advice = "check that the message arrived (`mailq` shows mail that waits); add a receiver that confirms delivery"
+		found.Title = format.Textf("it is unknown whether the alert about a critical incident reached anybody: it was handed over without confirmation")
+		found.Advice = "check that the notification arrived (`mailq` shows queued mail); add a receiver that confirms delivery"
 	}
 	return []checker.Finding{found}
 }

@@ -203,9 +203,9 @@ func (c Smoke) HasOutage() bool {
 func (c Smoke) SVG() template.HTML {
 	losses, scale := c.Losses(), c.Scale.Widen(c)
 
-	trips, loss := "Round trip: not recorded", "Loss: "+c.LossText()
+	trips, loss := "Round-trip time: not recorded", "Packet loss: "+c.LossText()
 	if slowest := (Scale{}).Widen(c).Trip; slowest > 0 {
-		trips = "Round trip, up to " + format.Time(slowest.Duration())
+		trips = "Round-trip time, up to " + format.Time(slowest.Duration())
 	}
 	missing := c.shade(c.Missing(c.Points))
 	if len(c.Points) > 0 && c.Points[0].At.After(c.From) {

@@ -60,7 +60,7 @@ func TestUnknownIsNotNone(t *testing.T) {
 
 // TestHeldAnswers: a gap without loss is a wait, and shows in the smoke. One that lost probes have made does not.
 func TestHeldAnswers(t *testing.T) {
-	for lost, want := range []string{"Round trip, up to 2.50 s", "Round trip, up to 1.0 ms"} {
+	for lost, want := range []string{"Round-trip time, up to 2.50 s", "Round-trip time, up to 1.0 ms"} {
 		c := measured(rand.New(rand.NewPCG(1, 1)), 4, func(int) (float64, float64) { return 0, 0 })
 		c.Points[2].WorstGap, c.Points[2].Lost = format.Seconds(2500*time.Millisecond), uint64(lost)
 

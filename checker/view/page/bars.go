@@ -77,7 +77,7 @@ func guestsBar(total int, row view.Next) template.HTML {
 	case down > 0 && row.Managed > 0:
 		caption = fmt.Sprintf("%d of %d down, %d with HA", down, total, row.Managed)
 	case down > 0:
-		caption = fmt.Sprintf("%d of %d down, none restarts", down, total)
+		caption = fmt.Sprintf("%d of %d down, none will restart", down, total)
 	case !row.Harmless:
 		caption = "Some may go down"
 	}
@@ -109,9 +109,9 @@ func timelineBar(c *view.Timeline) template.HTML {
 		b.WriteString(`<path d="M3 0v6"/></pattern>`)
 	}
 
-	deadline, end := c.FirstReset, "fence"
+	deadline, end := c.FirstReset, "fencing"
 	if c.Deadline > 0 && c.Deadline < c.FirstReset {
-		deadline, end = c.Deadline, "too late, then the fence"
+		deadline, end = c.Deadline, "too late, then fencing"
 	}
 
 	span("was", 0, c.Now)
@@ -132,7 +132,7 @@ func timelineBar(c *view.Timeline) template.HTML {
 	}
 
 	label("now countdown", c.Now, 14, anchor, now)
-	label("", 0, 60, "start", "cut, "+format.Whole(c.Now)+" ago")
+	label("", 0, 60, "start", "contact lost "+format.Whole(c.Now)+" ago")
 	label("soon", c.LastReset, 60, "end", end)
 	b.WriteString(`</svg>`)
 

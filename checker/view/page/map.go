@@ -273,7 +273,7 @@ func resets(nodes []view.MapNode) string {
 
 	text := counting[0].Name + " " + counting[0].Reset
 	if len(counting) > 1 {
-		text += fmt.Sprintf("; %d more count down", len(counting)-1)
+		text += fmt.Sprintf("; watchdog countdown on %d more", len(counting)-1)
 	}
 
 	return text

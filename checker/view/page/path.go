@@ -94,7 +94,7 @@ func (o Overview) pathCharts(s history.Series, last, stored time.Duration) []Tit
 				p.Lost, p.Sent, p.LostForward, p.LostBackward)
 			return b
 		}),
-		draw("Round trips: median and 99th percentile", format.Time(slowest), false, func(p *history.Point) chart.Bar {
+		draw("Round-trip time: median and 99th percentile", format.Time(slowest), false, func(p *history.Point) chart.Bar {
 			if p.Median == 0 {
 				return chart.Bar{Mark: view.Unknown, Text: "no answer"}
 			}

@@ -22,7 +22,7 @@ func (p *printer) resetCost() {
 	t := o.ResetCost
 	unsure := p.armedUnknown(o.Loses)
 	if resets != view.ResetsExpected && unsure == "" {
-		p.wrap("          ", "no node will be fenced: the nodes that lose quorum are not armed")
+		p.wrap("          ", "no node will be fenced: HA is not armed on the nodes that lose quorum")
 		return
 	}
 	if unsure != "" {
@@ -35,7 +35,7 @@ func (p *printer) resetCost() {
 	if !t.Complete {
 		text += " (the list of guests is incomplete)"
 	}
-	p.wrap(fmt.Sprintf("          %-10s", "fence"), text)
+	p.wrap(fmt.Sprintf("          %-10s", "fencing"), text)
 }
 
 // armedUnknown returns the names of the nodes for which it is unknown whether they are armed.

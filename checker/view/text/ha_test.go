@@ -19,10 +19,10 @@ func TestResetCostUnknown(t *testing.T) {
 		want      string
 		absent    string
 	}{
-		{"no node is armed", checker.No, checker.ResetCost{Complete: true}, "are not armed", "unknown"},
-		{"armed nodes unknown", checker.Unknown, checker.ResetCost{}, "whether these nodes are armed and would be fenced: b1", "are not armed"},
-		{"guests unknown", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}}, "(the list of guests is incomplete)", "are not armed"},
-		{"guests known", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "2 guests go down", "incomplete"},
+		{"no node is armed", checker.No, checker.ResetCost{Complete: true}, "is not armed", "unknown"},
+		{"armed nodes unknown", checker.Unknown, checker.ResetCost{}, "whether these nodes are armed and would be fenced: b1", "is not armed"},
+		{"guests unknown", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}}, "(the list of guests is incomplete)", "is not armed"},
+		{"guests known", checker.Yes, checker.ResetCost{Resets: []checker.NodeRef{b1}, Guests: 2, Complete: true}, "2 guests will go down", "incomplete"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := checker.Report{

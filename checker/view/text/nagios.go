@@ -172,7 +172,7 @@ func addHeadline(p *PluginOutput, r *checker.Report) {
 	case r.CriticalFinding() != nil && s.State == checker.Recovering:
 		p.First = r.CriticalFinding().Title.String()
 	case s.State == checker.Recovering:
-		p.First = h.Title() + " This status is that of the past fault, and clears when it stays calm."
+		p.First = h.Title() + " This status is due to the past fault, and will clear after the recovery period."
 	default:
 		p.First = strings.TrimSuffix(h.Title(), ".") + resets(r)
 	}

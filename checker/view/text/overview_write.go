@@ -44,7 +44,7 @@ func (o *Overview) WriteText(w io.Writer, columns int, clip bool) error {
 	}
 
 	out.Line("")
-	out.Line("The margin is the part of the token timeout that was left in the last 10 min.")
+	out.Line("The margin is the lowest unused share of the token timeout in the last 10 min.")
 
 	if worst.needsAttention() {
 		const labels = len("Details: ")

@@ -33,7 +33,7 @@ func Text(w io.Writer, r *checker.Report) error {
 	p.header()
 	p.headline()
 	if s := p.r.Silence; s != nil {
-		p.wrap("silence   ", fmt.Sprintf("no messages until %s (%s): %s", s.Until.Format("15:04:05"), format.Time(s.Left.Duration()), s.Reason))
+		p.wrap("silence   ", fmt.Sprintf("no notifications until %s (%s): %s", s.Until.Format("15:04:05"), format.Time(s.Left.Duration()), s.Reason))
 	}
 	p.incidents()
 	if r.Clustered() {
@@ -90,7 +90,7 @@ func (p *printer) incidents() {
 		p.wrap(fmt.Sprintf("%-10s", strings.ToUpper(i.Severity.String())), i.Title.String())
 		p.line("          incident %s  since %s (%s)", i.Key, i.Since.Format("15:04:05"), format.Time(p.r.At.Sub(i.Since)))
 		if i.Muted != "" {
-			p.wrap("          no messages: ", i.Muted)
+			p.wrap("          notifications muted: ", i.Muted)
 		}
 		p.evidence(&i)
 	}
@@ -141,7 +141,7 @@ func (p *printer) outcome() {
 	if o.Happened {
 		p.line("OUTCOME   the membership has changed")
 	} else {
-		p.line("OUTCOME   if the cut lasts: token lost in %s at the earliest, new membership in %s",
+		p.line("OUTCOME   if the partition lasts: token lost in %s at the earliest, new membership in %s",
 			format.Time(o.TokenLossIn.Duration()), format.Time(o.MembershipIn.Duration()))
 	}
 	for _, part := range o.Partitions {
@@ -176,7 +176,7 @@ func (p *printer) budget() {
 	p.line("          %s", bar(now, t.Token.Duration(), t.Membership.Duration()))
 	p.margin()
 	if len(r.Cluster.Links) == 1 {
-		p.line("          with one link an outage of %s is safe, one of %s loses the token",
+		p.line("          with one link an outage of %s is safe, and one of %s causes a token timeout",
 			format.Time(t.SafeDowntime.Duration()), format.Time(t.FatalDowntime.Duration()))
 	}
 	if tolerance := view.Tolerance(r); tolerance != "" {
@@ -280,7 +280,7 @@ func (p *printer) sites() {
 		all = append(all, s.Name+": "+strings.Join(how, ", "))
 	}
 	if len(all) > 0 {
-		p.wrap("SITES     ", "detected from round trips, because none are configured. "+strings.Join(all, "; "))
+		p.wrap("SITES     ", "detected from round-trip times, because none are configured. "+strings.Join(all, "; "))
 	}
 }
 
@@ -360,7 +360,7 @@ func (p *printer) worstTen(m *checker.Margin) string {
 		text += fmt.Sprintf("; the chance of losing it was %s", format.Share(w.LossShare))
 	}
 	if w.TokenLosses > 0 {
-		text += fmt.Sprintf("; token losses of Corosync: %d", w.TokenLosses)
+		text += fmt.Sprintf("; actual token losses: %d", w.TokenLosses)
 	}
 	if m.Coverage < 1 {
 		text += fmt.Sprintf("; %s of the paths are known", format.Percent(m.Coverage))

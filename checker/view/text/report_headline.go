@@ -29,7 +29,7 @@ func (p *printer) nextFailures() {
 	for i, row := range view.New(p.r).Next {
 		if i == 0 {
 			p.line("")
-			p.line("NEXT      if this fails, as predicted from the present state:")
+			p.line("NEXT      the predicted impact of one more failure:")
 		}
 
 		text := row.Cost()

@@ -27,7 +27,7 @@ function showState() {
 
   stale.hidden = age < maxAge;
   stale.firstElementChild.textContent = duration(age);
-  document.title = (stale.hidden ? state.tab : `? No news for ${duration(age)}`) + pageName;
+  document.title = (stale.hidden ? state.tab : `? No update for ${duration(age)}`) + pageName;
 
   const href = stale.hidden ? state.iconHref : icon.dataset.staleHref;
   if (icon.getAttribute("href") !== href) icon.setAttribute("href", href);

@@ -87,7 +87,7 @@ func (x *screen) site(site *view.MapSite, label string, e extent) {
 
 	text := strings.ToLower(b.Verdict)
 	if b.Expected > 0 {
-		text += fmt.Sprintf(": %d of %d, needs %d", b.Votes, b.Expected, b.Needed)
+		text += fmt.Sprintf(": %d of %d votes, %d needed", b.Votes, b.Expected, b.Needed)
 	}
 	x.hang(mark, "  "+sign+" "+label+"  "+votes(b), text)
 
@@ -157,7 +157,11 @@ func (x *screen) lines(m *view.Map, e extent) {
 		x.wires(mark, "  "+pad(mark.Sign(), 1)+" "+pad(r.name, nameWidth)+"  ", r.wires)
 	}
 	if hidden > 0 {
-		x.add("", "    and %s with a fault: press m", format.Count(hidden, "more line"))
+		hint := ": press m"
+		if x.printed {
+			hint = ""
+		}
+		x.add("", "    and %s with a fault%s", format.Count(hidden, "more connection"), hint)
 	}
 }
 

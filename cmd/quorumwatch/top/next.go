@@ -18,7 +18,7 @@ func (x *screen) nextPage(r *checker.Report, v *view.View) {
 	case r.Standing == nil:
 		x.wrap("", "  ", "This version of the agent does not predict the next failure.")
 	default:
-		x.wrap("", "  ", "The next failure can be predicted again when this node has quorum in a settled ring.")
+		x.wrap("", "  ", "The next failure can be predicted again when this node has quorum in a stable ring.")
 	}
 }
 
@@ -27,7 +27,7 @@ func (x *screen) nextPage(r *checker.Report, v *view.View) {
 func (x *screen) nextFailures(rows []view.Next, limit int, details bool) {
 	const margin = 4 // the selection and the mark
 
-	heading := "this is predicted"
+	heading := "predicted impact"
 	if len(rows) > limit {
 		heading += fmt.Sprintf(" (the worst %d of %d: press n)", limit, len(rows))
 		rows = rows[:limit]

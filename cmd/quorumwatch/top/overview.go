@@ -224,7 +224,7 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 
 	mark, title := t.Mark, t.Title
 	if t.Quiet > 0 {
-		mark, title = view.Recovering, "Over for "+format.Whole(t.Quiet)+": "+title
+		mark, title = view.Recovering, "Ended "+format.Whole(t.Quiet)+" ago: "+title
 	}
 
 	since := "for " + format.Round(now.Sub(t.Since))
@@ -260,7 +260,7 @@ func (x *screen) trouble(now time.Time, t *view.Trouble, advised bool, e extent)
 	}
 
 	if t.Muted != "" {
-		x.wrap("", indent, "No messages: "+t.Muted)
+		x.wrap("", indent, "Notifications muted: "+t.Muted)
 	}
 }
 
@@ -276,7 +276,7 @@ func (x *screen) margin(r *checker.Report, basis bool) {
 	minute, ten := margins[1], margins[2]
 	mark := alarming(minute.Mark)
 	x.hang(mark, "  "+pad(mark.Sign(), 1)+" Margin  ",
-		fmt.Sprintf("%s: Corosync waited %s allowed, in the last minute", minute.Percent, minute.Wait))
+		fmt.Sprintf("%s: in the last minute, the token wait reached %s", minute.Percent, minute.Wait))
 
 	if basis {
 		x.wrap("", pad("", len("    Margin  ")), fmt.Sprintf("In 10 min: %s. %s", ten.Wait, view.MarginBasis(r)))

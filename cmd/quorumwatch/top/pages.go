@@ -69,7 +69,7 @@ func (x *screen) matrix(r *checker.Report) {
 		}
 	}
 	x.add("", "")
-	x.add("", "✕ silent for   ! has gaps, or loses packets   ? unknown")
+	x.add("", "✕ time without an answer   ! interruptions or packet loss   ? unknown")
 }
 
 // events is the log: the events of each incident below its title, the newest first.
@@ -119,7 +119,7 @@ func (x *screen) history(r *checker.Report) {
 		gapWidth  = 10
 	)
 
-	x.add("", "Lost packets and longest gap")
+	x.add("", "Packet loss and longest gap")
 	room := max((x.columns-nameWidth-9)/(lossWidth+gapWidth), 1)
 
 	for i := range r.Paths {
@@ -149,9 +149,9 @@ func (x *screen) history(r *checker.Report) {
 
 func (x *screen) help() {
 	x.define("u d", 6, "select an incident or a path, and scroll (or use the arrow keys)")
-	x.define("n", 6, "what each next failure would cost")
+	x.define("n", 6, "the impact of each further failure")
 	x.define("p m", 6, "every path of this node; every path between all nodes")
-	x.define("h l", 6, "history of losses and gaps; log of what happened")
+	x.define("h l", 6, "history of packet loss and gaps; log of what happened")
 	x.define("/", 6, "show only lines that contain a node, an address or a word")
 	x.define("Esc q", 6, "back to the first page; quit")
 	if x.Largest != nil {
@@ -159,12 +159,12 @@ func (x *screen) help() {
 		x.define("M", 6, "find the largest packet that passes on the selected path")
 	}
 	if x.Save != nil {
-		x.define("r", 6, "measure the route to each peer, and write a page for other people")
+		x.define("r", 6, "measure the route to each peer, and write a report to share")
 	}
 
 	x.add("", "")
-	x.define("token", 7, "passes from node to node; if it stays away too long, a new ring forms")
-	x.define("margin", 7, "the part of the token timeout that the longest wait left unused")
+	x.define("token", 7, "passes from node to node; after a token timeout, a new ring forms")
+	x.define("margin", 7, "the share of the token timeout that remained after the longest wait")
 	x.define("gap", 7, "a time in which a path did not answer; the table has the last minute")
 	x.define("quorum", 7, "more than half of the votes; without it /etc/pve is read-only, and nodes with active HA are fenced")
 	x.define("━━━━━", 7, "carries Corosync; ───── is up; ··?·· is unknown; ▸ shows where packets are lost")

@@ -59,7 +59,7 @@ func (x *screen) paths(r *checker.Report, rows []view.Path, limit int) {
 		if !r.Clustered() {
 			middle = pad(own.Remote.String(), addressWidth)
 		}
-		state := map[view.Mark]string{view.Fine: "fine", view.Unknown: "? unknown", view.Warning: "! lossy", view.Critical: "✕ silent"}[p.Mark()]
+		state := map[view.Mark]string{view.Fine: "up", view.Unknown: "? unknown", view.Warning: "! lossy", view.Critical: "✕ silent"}[p.Mark()]
 		silent, loss, trip, jitter := "-", cmp.Or(p.LossText(), "-"), "-", "-"
 		if p.Silent > 0 {
 			silent = format.Round(p.Silent)

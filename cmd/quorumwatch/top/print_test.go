@@ -26,7 +26,7 @@ func printed(t *testing.T, r *checker.Report) string {
 // TestPrintShowsFirewallRules uses a title and rules that are longer than a line.
 func TestPrintShowsFirewallRules(t *testing.T) {
 	const (
-		title = "firewall drops probes from other source ports on 4 of 4 paths: faulty members of bonds are not found"
+		title = "firewall drops probes from other source ports on 4 of 4 paths: faulty bond members cannot be detected"
 		in    = "IN ACCEPT -source 10.20.1.1,10.20.1.2,10.20.2.1,10.20.2.2,10.20.3.1 -p udp -dport 5411:5412"
 		out   = "OUT ACCEPT -dest 10.20.1.1,10.20.1.2,10.20.2.1,10.20.2.2,10.20.3.1 -p udp -dport 5411:5412"
 	)
@@ -40,7 +40,7 @@ func TestPrintShowsFirewallRules(t *testing.T) {
 		}}
 
 		text := printed(t, r)
-		for _, want := range []string{"are not found\n", "[RULES] in /etc/pve/firewall/cluster.fw:\n", " " + in + "\n", " " + out + "\n"} {
+		for _, want := range []string{"cannot be detected\n", "[RULES] in /etc/pve/firewall/cluster.fw:\n", " " + in + "\n", " " + out + "\n"} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%v: %q is missing:\n%s", severity, want, text)
 			}

@@ -309,7 +309,7 @@ func (x *screen) emergency(text, command string) {
 		x.add("", "    %s", command)
 		x.body[len(x.body)-1].verbatim = true
 	default:
-		x.add("", "    (`quorumwatch status` prints that line)")
+		x.add("", "    (`quorumwatch status` prints that command)")
 	}
 }
 
