@@ -17,8 +17,8 @@ type deviceKind struct {
 	problem checker.DeviceProblem
 	code    string
 
-	// key is that of its incident. It has no place: nodes notice one fault at different times, and the key must not
-	// change.
+	// key is the key of its incident. It names no nodes, because nodes notice the same fault at different times, and
+	// the key must not change meanwhile.
 	key string
 
 	cause incident.Cause
@@ -41,10 +41,11 @@ const (
 	// time.
 	devicePagedAfter = 2 * time.Minute
 
-	// A path to the device that fails within sameFault of a cut between nodes has failed with it.
+	// sameFault is the time within which the path to the QDevice must fail, before or after a network partition, to count as part of
+	// the same fault.
 	sameFault = 30 * time.Second
 
-	// rejoinFor is how long after such a cut the nodes may need to get the device back.
+	// rejoinFor is how long after such a partition the nodes may need to reconnect to the QDevice.
 	rejoinFor = 30 * time.Second
 )
 
@@ -96,24 +97,30 @@ func deviceConditions(f *facts.Facts, prev *incident.Conditions, ofPaths []check
 			Account:     deviceAccount(f, fault, where),
 			instruction: deviceInstruction(f, fault.problem, where),
 		}
-		c.Everywhere = everyNode(f, fault.nodes) || fault.cause == incident.DeviceUnreachable && everyPathDown(f, fault.problem)
+		c.Everywhere = everyNode(f, fault.nodes) || (fault.cause == incident.DeviceUnreachable && everyPathDown(f, fault.problem))
 		if fault.problem >= checker.DeviceUnreachable && f.Ago(fault.since) >= devicePagedAfter {
 			c.Severity = checker.Critical
 		}
 
 		var key string
 		before := prev.Find(fault.key)
-		open := before != nil && facts.FaultLasts(f, before) // One in its calm period does not take a new fault from its cut.
+		// An incident in its recovery period does not count as open. Otherwise it would claim a new fault that belongs to a network
+		// partition.
+		open := before != nil && facts.FaultLasts(f, before)
 		same := slices.IndexFunc(conditions, func(other Condition) bool { return other.Key == fault.key })
 
 		switch cut := cutWithDevice(f, fault, ofPaths); {
 		case same >= 0:
+			// A problem of higher precedence already has this key. Two conditions must not share a key, so add this one as a second
+			// fault.
 			key = fault.key
 			conditions[same].Severity = max(conditions[same].Severity, c.Severity)
 			conditions[same].Account.add(incident.EffectSecondFault, c.Account.Fault.Text)
 		case !open && cut != nil:
+			// The QDevice was lost together with other nodes. A separate incident would alert twice about one network fault.
 			key = cut.Key
 		case open, f.Ago(fault.seen) >= fault.delay:
+			// A new problem waits for its delay, so that a restart of a daemon opens no incident.
 			key = fault.key
 			conditions = append(conditions, c)
 		}
@@ -134,7 +141,7 @@ func deviceConditions(f *facts.Facts, prev *incident.Conditions, ofPaths []check
 	return conditions, findings
 }
 
-// deviceInstruction returns the one thing to do about a problem that some nodes have with the device.
+// deviceInstruction returns the recommended action for a problem that some nodes have with the QDevice.
 func deviceInstruction(f *facts.Facts, problem checker.DeviceProblem, nodes incident.Target) incident.Instruction {
 	in := incident.Instruction{Target: nodes}
 
@@ -144,6 +151,8 @@ func deviceInstruction(f *facts.Facts, problem checker.DeviceProblem, nodes inci
 	case problem == checker.DeviceUnreachable:
 		in.Action = incident.ActionRepairDevicePath
 	case problem == checker.DeviceClosed && (all || !someNodeReachesPort(f)):
+		// No node has evidence that corosync-qnetd listens. If one had, a firewall would be the cause, and a restart of the server
+		// would only interrupt the vote of the other nodes.
 		in.Action, in.Target, in.Command = incident.ActionRestartQnetd, deviceHost(f), checker.Systemctl("restart", "corosync-qnetd")
 	case problem == checker.DeviceClosed:
 		in.Action = incident.ActionOpenDevicePort
@@ -165,8 +174,8 @@ func deviceInstruction(f *facts.Facts, problem checker.DeviceProblem, nodes inci
 	return in
 }
 
-// cutWithDevice returns the incident that explains a fault of the path to the device: a cut between nodes that began at
-// the same time. The device is a fault of its own if this node has quorum and the nodes still lack it after a while.
+// cutWithDevice returns the incident of a network partition that began when the path to the QDevice failed, or nil. The QDevice counts
+// as a separate fault if this node has quorum and nodes that are still members cannot reach the QDevice after rejoinFor.
 func cutWithDevice(f *facts.Facts, fault deviceFault, open []checker.Incident) *checker.Incident {
 	if fault.problem != checker.DeviceUnreachable {
 		return nil
@@ -187,6 +196,5 @@ func cutWithDevice(f *facts.Facts, fault deviceFault, open []checker.Incident) *
 	return nil
 }
 
-// lastChange returns the time of the newest line in the timeline of an incident, such as a member that is lost or
-// returns.
+// lastChange returns the time of the newest event in the timeline of an incident, such as the loss or the return of a member.
 func lastChange(i *checker.Incident) time.Time { return i.Timeline[len(i.Timeline)-1].At }

@@ -123,7 +123,8 @@ func someNodeReachesPort(f *facts.Facts) bool {
 	})
 }
 
-// withoutDevice says what the missing vote of the device costs some nodes, and what a cut between the sites would cost.
+// withoutDevice describes the votes that some nodes have left without the QDevice, and the impact of a network partition between the
+// sites.
 func withoutDevice(f *facts.Facts, fault deviceFault) (votes, impact format.Text) {
 	q, config, members := f.In.Status.Quorum, f.Voting, f.Daemon.Members
 	who := checker.ListNodes(f.Refs(fault.nodes))

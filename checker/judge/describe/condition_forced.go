@@ -19,8 +19,8 @@ func ForcedClauses(f *facts.Facts) []format.Text {
 	}
 }
 
-// ForcedInstruction keeps the two sides from running the same guests. If the other nodes have enough votes, HA may have
-// started the guests there already, so it is this side that should give way.
+// ForcedInstruction returns the action that keeps both sides from running the same guests after a forced quorum. If the other nodes
+// have enough votes, HA may already have started the guests there, so this side is the one to power off.
 func ForcedInstruction(f *facts.Facts) incident.Instruction {
 	others := facts.NonMembers(f)
 
@@ -32,13 +32,14 @@ func ForcedInstruction(f *facts.Facts) incident.Instruction {
 	return in
 }
 
-// forcedConditions reports a forced quorum, unless the incident of a cut does.
+// forcedConditions reports a forced quorum, unless the incident of a network partition already does.
 func forcedConditions(f *facts.Facts, open []checker.Incident) []Condition {
 	if !facts.ForcedQuorum(f) || DividingIncident(f, open) != nil {
 		return nil
 	}
 
-	// While the nodes return one by one, the incident of the cut has told it already.
+	// While the nodes return one by one, the incident of the partition is still open and has reported the forced quorum. A new
+	// condition would page for it a second time.
 	if slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Result.ForcedFor > 0 && facts.FaultLasts(f, &i) }) {
 		return nil
 	}

@@ -89,17 +89,16 @@ func allStopped(lrms []facts.HAWait) bool {
 	return !slices.ContainsFunc(lrms, func(w facts.HAWait) bool { return !w.Stopped })
 }
 
-// haInstruction returns the one thing to do about daemons or guests with the same fault.
-//
-// A daemon that hangs with its watchdog open resets its node. One that outlasts that is idle, and uses nothing but
-// /etc/pve. A restart of the daemon would wait for it, up to an hour for the LRM (Service/pve_ha_lrm.pm), whereas the end
-// of pmxcfs frees it. The second command starts one that has died.
+// haInstruction returns the recommended action for HA daemons or guests with the same fault. A daemon that hangs with its watchdog
+// open gets its node fenced, so a daemon that stays hung is idle and can only be waiting for /etc/pve. Restarting the daemon would
+// block, for up to an hour in the case of the LRM (Service/pve_ha_lrm.pm), whereas restarting pmxcfs unblocks it. The second command
+// starts a daemon that has died.
 func haInstruction(f *facts.Facts, stuck []facts.HAWait) incident.Instruction {
 	if facts.LacksQuorum(f) {
 		return incident.Instruction{Action: incident.ActionRestoreQuorum, Target: checker.NodesTarget(f.Ref(f.Local.ID))}
 	}
 
-	// Only a manager carries out a change of a guest's state.
+	// Only the HA manager changes the state of a guest. While the manager is stuck, a command for a guest would have no effect.
 	if manager := StuckWaits(f, incident.HAManager); len(manager) > 0 && stuck[0].Guest != "" {
 		stuck = manager
 	}
@@ -117,7 +116,8 @@ func haInstruction(f *facts.Facts, stuck []facts.HAWait) incident.Instruction {
 	case first.Fault == incident.HAFence:
 		in.Action, in.Command = incident.ActionReadManagerLog, incident.Command{"journalctl", "-u", "pve-ha-crm", "-u", "pve-cluster"}
 		in.Target = checker.NodesTarget(nextManager(f, f.In.Proxmox.HA.Master))
-	case first.Fault == incident.HARecovery && facts.ForcedQuorum(f): // The missing nodes must stay off.
+	case first.Fault == incident.HARecovery && facts.ForcedQuorum(f):
+		// The usual advice is to bring the missing nodes back. After a forced quorum, that could run guests twice.
 		return ForcedInstruction(f)
 	case first.Fault == incident.HARecovery:
 		in.Action = incident.ActionOfferNode

@@ -10,10 +10,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file words a link that is too bad for HA. While a better link protects HA, that is an effect of its incident.
-// Otherwise it is a condition, whose page does not depend on what that incident has sent or who has acknowledged it.
+// This file describes a link that is too unreliable for HA. While Corosync uses a better link, the risk of fencing is only an effect
+// of the bad link's incident. Otherwise it is a separate condition, which pages even if that incident has already been notified or
+// acknowledged.
 
-// mayFence says when the paths of an incident fence nodes. It is empty if they are not too bad for HA.
+// mayFence says under which condition the paths of an incident can get nodes fenced. It is empty if the paths are reliable enough for
+// HA.
 func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 	paths := i.Among(f.Writes.TooBad)
 	if len(paths) == 0 {
@@ -23,16 +25,17 @@ func mayFence(f *facts.Facts, i *checker.Incident) format.Text {
 	fenced := whatif.MayBeFenced(f.Writes.Armed, len(f.Nodes))
 	fewest := slices.MinFunc(paths, func(a, b incident.Path) int { return len(f.Writes.Spares(f, a)) - len(f.Writes.Spares(f, b)) })
 
-	spares := f.Writes.Spares(f, fewest)
-	if len(spares) == 0 || len(i.Among(f.Writes.InUse)) > 0 {
+	backups := f.Writes.Spares(f, fewest)
+	if len(backups) == 0 || len(i.Among(f.Writes.InUse)) > 0 {
 		return format.TextOf(fenced)
 	}
 
-	return format.Textf("if %s, %s", linksWithVerb(spares, "fails", "fail"), fenced)
+	return format.Textf("if %s, %s", linksWithVerb(backups, "fails", "fail"), fenced)
 }
 
-// relieve returns the step for a last link that is too bad, beside some that are down. What fills a queue there must stop first.
-func relieve(f *facts.Facts, paths incident.Target, q incident.Queue, down []int, open []checker.Incident) incident.Instruction {
+// lastLinkInstruction returns the recommended action when the only working link is too unreliable for HA. down has the links that have
+// failed. If traffic congests the link, stopping that traffic comes first.
+func lastLinkInstruction(f *facts.Facts, paths incident.Target, q incident.Queue, down []int, open []checker.Incident) incident.Instruction {
 	in := incident.Instruction{Action: incident.ActionRelieveRing, Target: paths}
 	if q.Full() && !q.OnlyJitters() {
 		in.Queue = q
@@ -42,7 +45,8 @@ func relieve(f *facts.Facts, paths incident.Target, q incident.Queue, down []int
 	return in
 }
 
-// BadLinkExplains reports whether such a link explains the countdown of a node. Its services then only wait for the ring.
+// BadLinkExplains reports whether a link that is too unreliable for HA explains the watchdog countdown of a node. The node's services
+// then only appear to hang, and restarting them would not help.
 func BadLinkExplains(f *facts.Facts, n *checker.HANode) bool {
 	return len(f.Writes.Endangering()) > 0 && n.Cause.WaitsForRing()
 }
@@ -56,7 +60,8 @@ func badLinkConditions(f *facts.Facts, open []checker.Incident) []Condition {
 	return []Condition{BadLinkCondition(f, open)}
 }
 
-// BadLinkCondition needs such a link. The open incident of its paths, if there is one, has their name and their figures.
+// BadLinkCondition describes the link that is too unreliable for HA. The caller must ensure that there is such a link. The open
+// incident of its paths, if there is one, supplies the location and the figures.
 func BadLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	path := f.Writes.Endangering()[0]
 	c := Condition{Condition: incident.KindHALink.Condition(checker.Critical, f.Now)}
@@ -74,6 +79,7 @@ func BadLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 	}
 
 	if len(f.Writes.Last) == 0 {
+		// Every bad path has a working backup link, so the traffic can be moved there at once, which is faster than any repair.
 		c.Account.Fault, c.instruction = faultInUse(f, path, where), useBackupLink(f, where)
 
 		return c
@@ -94,7 +100,7 @@ func BadLinkCondition(f *facts.Facts, open []checker.Incident) Condition {
 
 	c.Account.Fault = incident.Fault{Where: where, Text: cause}
 
-	c.instruction = relieve(f, where, queue, down, open)
+	c.instruction = lastLinkInstruction(f, where, queue, down, open)
 
 	return c
 }

@@ -22,7 +22,7 @@ func maintenanceConditions(f *facts.Facts) []Condition {
 	return []Condition{c}
 }
 
-// maintenanceFindings reports maintenance at once.
+// maintenanceFindings reports maintenance as soon as it begins, whereas the condition waits until it seems forgotten.
 func maintenanceFindings(f *facts.Facts) []checker.Finding {
 	nodes, l := facts.InMaintenance(f, facts.Lapse.Active)
 	if len(nodes) == 0 {

@@ -27,7 +27,7 @@ func FaultyPorts(f *facts.Facts) (all []nodePort) {
 	return all
 }
 
-// bondIsDown reports whether the port's bond has no port left. The incident of its paths then tells about it.
+// bondIsDown reports whether the port's bond has no working port left. The incident of the affected paths then reports the fault.
 func (p nodePort) bondIsDown() bool { return p.Bond != "" && p.Working == 0 }
 
 // isLastPort reports whether the bond has one port left, and its node has no other way to its peers.
@@ -54,11 +54,13 @@ func portClauses(ports []nodePort) string {
 	return strings.Join(clauses, ", and ")
 }
 
-// portConditions reports the ports that have cost a link its redundancy or its speed. All share one incident, because
-// a switch that fails takes a port from each node.
+// portConditions reports the faulty ports that have reduced the redundancy or the speed of a link. All share one incident, because a
+// failed switch affects a port on every node.
 func portConditions(f *facts.Facts, prev *incident.Conditions) []Condition {
 	ports := FaultyPorts(f)
 	if prev.Find(incident.KindPort.Traits().Key) == nil {
+		// A bond that has failed completely opens no port incident, which would duplicate that of its paths. An open port incident
+		// keeps such ports, or it would end just as the fault gets worse.
 		ports = slices.DeleteFunc(ports, nodePort.bondIsDown)
 	}
 	if len(ports) == 0 {

@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Missing protection is in the headline at once, and becomes a condition when it seems forgotten.
+// This file reports lapses: protection that is switched off or missing, such as disarmed HA or a stopped agent. A lapse appears in the
+// headline at once. It becomes a condition, and so causes an alert, only when it seems forgotten.
 
 // protectionConditions reports the lapses that have outlasted any planned work.
 func protectionConditions(f *facts.Facts) (conditions []Condition) {
@@ -32,7 +33,7 @@ func protectionConditions(f *facts.Facts) (conditions []Condition) {
 	return slices.Concat(conditions, maintenanceConditions(f), reliefConditions(f), replicationConditions(f))
 }
 
-// disarmedFindings reports disarmed HA at once.
+// disarmedFindings reports disarmed HA without any delay.
 func disarmedFindings(f *facts.Facts) []checker.Finding {
 	l := f.Protection.Disarmed
 	if !l.Active() {
@@ -64,7 +65,7 @@ func DisarmedAccount(f *facts.Facts) (a account) {
 	return a
 }
 
-// awayAccount describes members whose agent is away.
+// awayAccount describes members whose agent does not answer.
 func awayAccount(f *facts.Facts, ids []uint32, l facts.Lapse) (a account) {
 	nodes := f.Refs(ids)
 	agents := format.Plural(len(nodes), "the agent on ", "the agents on ") + checker.ListNodes(nodes)
@@ -89,7 +90,9 @@ func HALapse(f *facts.Facts) format.Text {
 		return DisarmedAccount(f).Fault.Text
 	case f.Protection.Disarmed.Active():
 		return format.Textf("%s and will not restart any guest", DisarmedAccount(f).Fault.Text)
-	case len(lrms) > 1 && allStopped(lrms): // Older versions of Proxmox VE have no other way. That becomes a fault of HA's daemons.
+	case len(lrms) > 1 && allStopped(lrms):
+		// Older versions of Proxmox VE cannot disarm HA, so administrators stop the LRMs instead. If the LRMs stay stopped,
+		// haConditions reports that.
 		return format.TextOf("HA is stopped and will not restart any guest")
 	}
 

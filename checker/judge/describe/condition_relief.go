@@ -7,12 +7,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file reminds people to undo the emergency step.
+// This file reminds the administrator to undo the emergency step, which sets longer Corosync timers at run time (emergency.go).
 
-// KeepRelief replaces all advice to reload Corosync while the step is needed.
+// KeepRelief replaces all advice to reload Corosync while the emergency timers are needed.
 const KeepRelief = "do not reload Corosync or change corosync.conf until the only working link is repaired: a reload discards the emergency timers"
 
-// reliefConditions reports timers of the step that seem forgotten.
+// reliefConditions reports emergency timers that are no longer needed and seem forgotten.
 func reliefConditions(f *facts.Facts) []Condition {
 	l := f.Protection.Relief
 	if !l.Forgotten() || len(f.Relieved) == 0 || facts.NeedsRelief(f) {
@@ -27,7 +27,7 @@ func reliefConditions(f *facts.Facts) []Condition {
 	return []Condition{c}
 }
 
-// reliefFindings reports the timers at once.
+// reliefFindings reports emergency timers as soon as they are set.
 func reliefFindings(f *facts.Facts) []checker.Finding {
 	if len(f.Relieved) == 0 {
 		return nil
@@ -44,7 +44,7 @@ func reliefFindings(f *facts.Facts) []checker.Finding {
 	return []checker.Finding{found}
 }
 
-// endRelief returns the instruction that undoes the step.
+// endRelief returns the instruction to undo the emergency step.
 func endRelief(f *facts.Facts) incident.Instruction {
 	return incident.Instruction{Action: incident.ActionEndRelief, Target: checker.NodesTarget(f.Refs(f.Relieved)...)}
 }

@@ -32,7 +32,7 @@ func replicationConditions(f *facts.Facts) []Condition {
 	return []Condition{c}
 }
 
-// replicationText names them, with the age of the oldest replica.
+// replicationText names the failing replication jobs, with the age of the oldest replica.
 func replicationText(f *facts.Facts) format.Text {
 	jobs := 0
 	for _, r := range f.In.FailingReplications {

@@ -32,7 +32,8 @@ func spareConditions(f *facts.Facts) []Condition {
 		c.instruction = incident.Instruction{Action: incident.ActionRepairDevice, Target: deviceHost(f)}
 	}
 	c.Account.Fault.Where = c.instruction.Target
-	if facts.ForcedQuorum(f) { // The missing nodes must stay off.
+	if facts.ForcedQuorum(f) {
+		// Bringing the missing nodes back after a forced quorum could run guests twice.
 		c.instruction = ForcedInstruction(f)
 	}
 	c.Account.add(incident.EffectAtStake, format.Textf("if one more node fails, the cluster will lose quorum"))

@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// unstableConditions reports a cluster with one alarm after another, and what these have in common. Its message stands for
-// those of all its incidents.
+// unstableConditions reports a cluster that has been in danger several times in a row, and names the common cause if there is one. Its
+// notification replaces those of the individual incidents.
 func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *incident.State) []Condition {
 	if !alarms.Unstable() {
 		return nil
@@ -38,9 +38,11 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	const unstable = "the cluster is unstable: "
 	switch hosts := f.Refs(slices.Compact(stalled)); {
 	case len(hosts) > 0 && longest.Duration() >= f.CutAfter:
+		// A host that stalls for this long looks like a network partition to its peers, so the stalls explain the alarms.
 		c.Account.Fault.Text = format.Textf(unstable+"%s stalled for up to %s, and the cluster %s", checker.ListNodes(hosts), longest, count)
 		c.instruction = incident.Instruction{Action: incident.ActionReduceLoad, Target: checker.NodesTarget(hosts...)}
 	case len(alarming) == 1 && len(alarming[0].Fault.Where.Across) > 0 && !alarming[0].Cause.IsLocal():
+		// A single network fault has caused all alarms, so the text can name its paths.
 		paths := alarming[0].Fault.Where
 		c.Account.Fault.Text = format.Textf(unstable+"it %s because of %s", count, checker.PathsText(paths))
 		c.instruction = incident.Instruction{Action: cmp.Or(pathActions[alarming[0].Cause], incident.ActionRepair), Target: paths}
@@ -57,7 +59,8 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 		c.Account.Fault.Where = c.instruction.Target
 		c.instruction.Avoid = incident.AvoidCorosyncRestart
 	}
-	if facts.ForcedQuorum(f) { // The missing nodes must stay off.
+	if facts.ForcedQuorum(f) {
+		// Any repair that brings the missing nodes back after a forced quorum could run guests twice.
 		c.instruction = ForcedInstruction(f)
 	}
 

@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A Condition is a fault without a place in the network, such as a missing quorum device. It becomes an incident of its
-// own, unless an incident of the paths explains it.
+// A Condition is a fault without a location in the network, such as a missing QDevice. It becomes a separate incident, unless an
+// incident of the paths explains it.
 type Condition struct {
 	incident.Condition
 
@@ -52,6 +52,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 		i := &next.Open[k]
 		mute(f, i)
 		if ofRing := i.Kind == incident.KindHALink || i.Kind == policy.Unstable || i.Kind == incident.KindForcedQuorum; ofRing && o.Open() && i.Warned.Equal(f.Now) {
+			// These conditions are aspects of the open outage. As separate incidents they would page a second time.
 			i.PartOf = o.Key
 		}
 		past := pastFault(f, i)
@@ -73,7 +74,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 	return next, findings
 }
 
-// pastTarget returns where a condition was. That is its last place, unless some nodes had recovered by then.
+// pastTarget returns the nodes that a condition has affected. This is its last location, unless some nodes had recovered by then.
 func pastTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 	switch {
 	case slices.Equal(i.Peak.Nodes, i.Place.Side), namesRemovedNode(f, i):
@@ -91,11 +92,13 @@ func namesRemovedNode(f *facts.Facts, i *checker.Incident) bool {
 
 // pastFault says what was wrong in the incident of a condition. It is empty if that cannot be said.
 func pastFault(f *facts.Facts, i *checker.Incident) format.Text {
-	if len(f.Nodes) == 0 { // corosync.conf has not been read yet, so nothing shows that it has ended.
+	if len(f.Nodes) == 0 {
+		// corosync.conf has not been read yet, so the absence of the condition is no evidence that it has ended.
 		return format.Text{}
 	}
 
-	if namesRemovedNode(f, i) { // Only the last words have its name.
+	if namesRemovedNode(f, i) {
+		// The node has left corosync.conf, so only the stored text still has its name.
 		return i.Fault.Past
 	}
 

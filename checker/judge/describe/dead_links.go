@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// A link that dies beside a working one costs nothing, and its message can wait. So the message about the next fault there
-// may be the first that anybody reads, and must name it.
+// The failure of one link has no impact while another link works, so its notification is delayed. The notification about the next
+// fault between the same nodes may therefore be the first that anybody reads, and must name the dead link. This file finds such links.
 
 // takesLinkDown reports whether an incident is about one of several links, which is down now.
 func takesLinkDown(f *facts.Facts, i *checker.Incident) bool {
@@ -42,7 +42,7 @@ func deadLinksAt(f *facts.Facts, paths incident.Target, open []checker.Incident)
 	return slices.Compact(links), since
 }
 
-// deadLinksText names those links. It is empty if there are none.
+// deadLinksText names the links of deadLinksAt. It is empty if there are none.
 func deadLinksText(f *facts.Facts, paths incident.Target, open []checker.Incident) format.Text {
 	links, since := deadLinksAt(f, paths, open)
 	if len(links) == 0 {
@@ -52,7 +52,8 @@ func deadLinksText(f *facts.Facts, paths incident.Target, open []checker.Inciden
 	return format.TextOf(checker.DownSince(links, since))
 }
 
-// deadLinksOr returns those links, or else some that are known to be down. A link without an incident has no time yet.
+// deadLinksOr returns the result of deadLinksAt, or down if that list is longer. A link that has no incident yet has no start time
+// either.
 func deadLinksOr(f *facts.Facts, paths incident.Target, down []int, open []checker.Incident) ([]int, time.Time) {
 	if links, since := deadLinksAt(f, paths, open); len(links) > 0 && len(links) >= len(down) {
 		return links, since
@@ -61,7 +62,7 @@ func deadLinksOr(f *facts.Facts, paths incident.Target, down []int, open []check
 	return down, time.Time{}
 }
 
-// onLastLink reports whether nodes depend on the failing link of an incident, because they have no other that works.
+// onLastLink reports whether the degraded link of an incident is the only working link between some nodes.
 func onLastLink(f *facts.Facts, i *checker.Incident, open []checker.Incident) bool {
 	if !facts.FailsItsLink(f, i) || i.Silent || i.Place.Link == incident.AllLinks {
 		return false
@@ -84,7 +85,8 @@ func otherLinksDown(f *facts.Facts, path incident.Path, open []checker.Incident)
 		down := func(o checker.Incident) bool {
 			return takesLinkDown(f, &o) && o.Place.Link == l.Number && o.Place.Separates(path.A, path.B)
 		}
-		carries := f.Damage[incident.PathOf(path.A, path.B, l.Number)] != facts.CarriesNothing // Its incident outlasts its repair.
+		// An incident stays open after the repair, so check the present state of the path as well.
+		carries := f.Damage[incident.PathOf(path.A, path.B, l.Number)] != facts.CarriesNothing
 		if l.Number != path.Link && (carries || !slices.ContainsFunc(open, down)) {
 			return false
 		}

@@ -12,8 +12,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
-// Emergency returns the emergency step while HA depends on a link that is too bad for it, and the way back after the
-// repair. Otherwise it returns nil. HA cannot be disarmed before the timers are set, because that takes writes, too.
+// Emergency returns the emergency step while HA depends on a single link that is too unreliable for it, and the command that undoes
+// the step after the repair. Otherwise it returns nil. The timers come first, because disarming HA needs writes to /etc/pve, which the
+// bad link blocks.
 func Emergency(f *facts.Facts) *checker.Emergency {
 	step := f.In.Cluster.Relief
 	lacking := slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return slices.Contains(f.Relieved, id) })

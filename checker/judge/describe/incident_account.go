@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// An account has the parts of an incident's title.
+// An account has the parts of an incident's title: the fault, its effects, and the evidence that explains it.
 type account struct {
 	Fault   incident.Fault
 	Effects []incident.Effect
@@ -51,12 +51,12 @@ func (a account) String() string {
 	return strings.Join(clauses, "; ")
 }
 
-// describe gives an incident the parts and the title of an account.
+// describe stores an account in an incident, and sets the title from it.
 func describe(i *checker.Incident, a account) {
 	i.Fault, i.Effects, i.Title = a.Fault, a.Effects, a.title()
 }
 
-// instruct gives an incident an instruction and its words.
+// instruct stores the recommended action in an incident, together with its text.
 func instruct(f *facts.Facts, i *checker.Incident, in incident.Instruction) {
 	in = Completed(f, in)
 	i.Instruction, i.Advice = in, checker.InstructionText(in)

@@ -11,17 +11,17 @@ import (
 
 // This file chooses the incident that explains why nodes are missing.
 
-// A relevance says how much an incident has to do with the present cut.
+// A relevance ranks how well an incident explains the present network partition.
 type relevance int
 
 // The relevances, the least first.
 const (
-	mended     relevance = iota // its fault is repaired
-	notPaged                    // its messages wait for working hours, so it cannot tell the result
-	insideSide                  // its fault has not kept this side from forming
-	acrossCut                   // it lies between the sides
-	costlyLoss                  // it has cost members or quorum, but lets some packets pass
-	costlyCut                   // it has cost them, and they cannot return by chance
+	alreadyRepaired relevance = iota // the fault has been repaired
+	notCritical                      // its notifications are delayed, so it cannot report the result in time
+	insideSide                       // the fault lies within this side, which has formed a ring anyway
+	acrossCut                        // the fault lies between the sides
+	costlyLoss                       // members or quorum were lost, but some packets still pass
+	costlyCut                        // members or quorum were lost, and no packets pass
 )
 
 func relevanceOf(f *facts.Facts, i *checker.Incident) relevance {
@@ -30,9 +30,9 @@ func relevanceOf(f *facts.Facts, i *checker.Incident) relevance {
 
 	switch {
 	case repaired(f, i), Revived(f, i), facts.LossEnded(f, i):
-		return mended
+		return alreadyRepaired
 	case happened && i.Severity < checker.Critical:
-		return notPaged
+		return notCritical
 	case f.Split.Transitive && !i.Cause.IsLocal() && spansPlace(f, i) && !cutOfSwitch(i):
 		return insideSide
 	case costly && i.Cause.IsLossOrDelay() && !i.Silent:
@@ -44,11 +44,12 @@ func relevanceOf(f *facts.Facts, i *checker.Incident) relevance {
 	return acrossCut
 }
 
-// cutOfSwitch reports whether an incident is a cut whose place has nodes of both sides, as behind a switch.
+// cutOfSwitch reports whether an incident is a loss of connectivity that affects nodes on both sides of the partition, as a failed
+// switch does.
 func cutOfSwitch(i *checker.Incident) bool { return i.Cause == incident.Cut && i.Place.Inside }
 
-// DividingIncident returns the incident that tells about the present cut, or nil. Of several, it is the newest one that
-// has cost members or quorum, so that one cut has one result.
+// DividingIncident returns the incident that reports the present network partition, or nil. Among several, it chooses the most
+// relevant and then the newest, so that only one incident records the result of a partition.
 func DividingIncident(f *facts.Facts, open []checker.Incident) (found *checker.Incident) {
 	for k := range open {
 		i := &open[k]
@@ -69,12 +70,13 @@ func explainsCutBetter(f *facts.Facts, i, other *checker.Incident) bool {
 	return cmp.Or(byRelevance, i.Began().Compare(other.Began()), cmp.Compare(other.Key, i.Key)) > 0
 }
 
-// Revived reports whether an incident is about a Corosync that runs again. Its symptoms and its costs outlast the stop.
+// Revived reports whether an incident is about a Corosync that is running again. The symptoms and the impact of the stop last for a
+// while longer.
 func Revived(f *facts.Facts, i *checker.Incident) bool {
 	return i.Cause == incident.Corosync && !slices.ContainsFunc(i.Place.Side, func(node uint32) bool { return !facts.CorosyncRuns(f, node) })
 }
 
-// DepartureIncident returns the incident that has cost this ring members or its quorum, if no cut divides the cluster: see
+// DepartureIncident returns the incident that has made this ring lose members or quorum without a network partition: see
 // facts.Danger.CorosyncGone. It may be nil.
 func DepartureIncident(f *facts.Facts, open incident.Open) *checker.Incident {
 	if !f.Danger.CorosyncGone {
@@ -95,8 +97,8 @@ func DepartureIncident(f *facts.Facts, open incident.Open) *checker.Incident {
 	return found
 }
 
-// explainsDepartureBetter prefers a stopped Corosync, and then the older incident. The result and the headline must choose the
-// same one, from lists in different orders.
+// explainsDepartureBetter prefers a stopped Corosync, and then the older incident. The order must be total, because the result and the
+// headline choose from differently sorted lists and must agree.
 func explainsDepartureBetter(i, other *checker.Incident) bool {
 	if ofDaemon := i.Cause == incident.Corosync; ofDaemon != (other.Cause == incident.Corosync) {
 		return ofDaemon
@@ -105,18 +107,18 @@ func explainsDepartureBetter(i, other *checker.Incident) bool {
 	return cmp.Or(i.Opened.Compare(other.Opened), cmp.Compare(i.Key, other.Key)) < 0
 }
 
-// lostBeforeRestart reports whether an incident is about a Corosync that has been down since before the local one restarted.
-// The new daemon has not lost that member.
+// lostBeforeRestart reports whether an incident is about a Corosync that has been down since before the local Corosync restarted. The
+// new local daemon never had that member, so the incident records no loss of it.
 func lostBeforeRestart(f *facts.Facts, i *checker.Incident) bool {
 	return i.Cause == incident.Corosync && facts.FaultLasts(f, i) && !Revived(f, i) && f.Daemon.Restarted.After(i.Since)
 }
 
-// costsMemberQuorum reports whether an incident without a place is that of another member, which has lost its quorum.
+// costsMemberQuorum reports whether an incident without a location is about another member that has lost its quorum.
 func costsMemberQuorum(f *facts.Facts, i *checker.Incident) bool {
 	return len(i.Place.Side) == 0 && facts.FaultLasts(f, i) && len(facts.PeersWith(f, facts.MemberWithoutQuorum)) > 0
 }
 
-// keepsOut reports whether a critical cut lies between this node and one that it has not seen since it started.
+// keepsOut reports whether a critical loss of connectivity separates this node from a node that it has not seen since it started.
 func keepsOut(f *facts.Facts, i *checker.Incident) bool {
 	behind := func(p *facts.Peer) bool { return facts.NeverSeen(f, p) && i.Place.Separates(p.Node.ID, f.Local.ID) }
 

@@ -11,11 +11,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Beside a delay, a few lost packets are no figure if they are less than faintLoss.
+// faintLoss is the packet loss below which an incident about latency does not mention a few lost packets.
 const faintLoss = 0.001
 
-// followFigure updates the numbers that are shown for an incident. Its loss is that of the worst line that its words include.
-func followFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
+// updateFigure updates the figures that are shown for an incident. The packet loss is the highest among the paths that its text names.
+func updateFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
 	var line period.Line
 	if !i.Cause.IsLocal() {
 		line = lineAt(f, i, where)
@@ -23,10 +23,10 @@ func followFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
 	countProbes(f, i, line.Loss)
 
 	present := incident.Figure{At: f.Now, Wait: i.Queue.Wait, Loss: line.Loss}
-	if strays := i.Cause == incident.Delay && line.Loss.Lost < period.EnoughLost && line.Loss.Ratio() < faintLoss; strays || !line.Known() {
+	if negligibleLoss := i.Cause == incident.Delay && line.Loss.Lost < period.EnoughLost && line.Loss.Ratio() < faintLoss; negligibleLoss || !line.Known() {
 		present.Loss = period.Count{}
 	}
-	if hasFigure(i) {
+	if hasPersistentFigures(i) {
 		present.Interruptions = i.Line.Interruptions
 	}
 
@@ -37,20 +37,22 @@ func followFigure(f *facts.Facts, i *checker.Incident, where incident.Target) {
 	}
 }
 
-// lineAt returns the worst line among the paths that an incident names.
+// lineAt returns the measurements of the worst of the paths that an incident names.
 func lineAt(f *facts.Facts, i *checker.Incident, where incident.Target) period.Line {
 	return period.WorstLine(f.Lines, func(p period.Path) bool {
 		return i.Place.Concerns(incident.Path(p)) && where.Includes(incident.Path(p))
 	})
 }
 
-// countProbes notes the loss of an incident until the loss analysis has it. Beside a delay it counts if a short queue explains it.
+// countProbes stores the packet loss of an incident until the loss analysis provides a figure. For an incident about latency, the loss
+// counts only if a short queue explains it.
 func countProbes(f *facts.Facts, i *checker.Incident, loss period.Count) {
 	delayed := i.Cause == incident.Delay && i.Queue.Longest == 0
 	switch {
-	case i.Cause != incident.Loss && !delayed || hasFigure(i):
+	case (i.Cause != incident.Loss && !delayed) || hasPersistentFigures(i):
 		i.Probes = period.Count{}
-	case loss.Lost == 0: // The loss has ended, and the loss analysis forgets it at once.
+	case loss.Lost == 0:
+		// The packet loss has ended, and the loss analysis drops it at once. Keep the last figure for the closing notification.
 		i.Probes = cmp.Or(i.Probes, i.Period.WorstLoss)
 	case !delayed:
 		i.Probes = loss
@@ -61,7 +63,8 @@ func countProbes(f *facts.Facts, i *checker.Incident, loss period.Count) {
 	}
 }
 
-// shortWait describes the wait on the paths of an incident, or returns "". Chance may have given all its symptoms to the peers.
+// shortWait describes the queueing delay on the paths of an incident, or returns "". It reads this node's paths directly, because by
+// chance only the peers may have reported symptoms.
 func shortWait(f *facts.Facts, i *checker.Incident) string {
 	for _, p := range f.Paths {
 		if wait := facts.QueueWait(p); wait > 0 && i.Place.Concerns(f.Edge(p)) {
@@ -72,7 +75,7 @@ func shortWait(f *facts.Facts, i *checker.Incident) string {
 	return ""
 }
 
-// lossFault describes a loss that the loss analysis has yet to judge.
+// lossFault describes packet loss that the loss analysis has not evaluated yet.
 func lossFault(i *checker.Incident, where incident.Target) incident.Fault {
 	present, past := "%s %s", "%s %s"
 	if i.Cause == incident.Delay {
@@ -83,7 +86,7 @@ func lossFault(i *checker.Incident, where incident.Target) incident.Fault {
 
 	return incident.Fault{
 		Where: where,
-		Text:  format.Textf(present, name, lineHabit{line: line}),
-		Past:  format.Textf(past, name, lineHabit{line: line, past: true}),
+		Text:  format.Textf(present, name, faultBehavior{line: line}),
+		Past:  format.Textf(past, name, faultBehavior{line: line, past: true}),
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// describeLasting words the faults that have outlasted their alerts, with the figures of their whole time. It changes after in
-// place, unless that is the list of the last Step. The last message still needs the words of the alert, and an outage keeps its own.
+// describeLasting describes the faults that continue after their alerts have ended, with figures for their whole duration. It changes
+// after in place, unless after is still the list of the previous Step, which published Reports share.
 func describeLasting(f *facts.Facts, before, after []checker.Incident) {
 	if facts.SliceIdentity(before) == facts.SliceIdentity(after) {
 		return
@@ -25,11 +25,12 @@ func describeLasting(f *facts.Facts, before, after []checker.Incident) {
 			return was.Period.Lasts && was.Key == i.Key && was.Opened.Equal(i.Opened)
 		}
 		repaired := !i.Period.Lasts && i.Ended.Equal(f.Now) && slices.ContainsFunc(before, same)
-		if waits := i.Period.Lasts && !f.Within(i.Ended, policy.OverWithin); !waits && !repaired || i.Alarm.Raised() {
+		if waits := i.Period.Lasts && !f.Within(i.Ended, policy.OverWithin); (!waits && !repaired) || i.Alarm.Raised() {
+			// Leave the text alone while the closing notification may still need it, and in the incident that records an outage.
 			continue
 		}
 
-		a := account{Fault: wholeFault(i, i.Fault.Where), reason: i.Reason}
+		a := account{Fault: worstOfFault(i, i.Fault.Where), reason: i.Reason}
 		switch {
 		case repaired:
 			a.Fault.Text = a.Fault.Past
@@ -43,8 +44,8 @@ func describeLasting(f *facts.Facts, before, after []checker.Incident) {
 	}
 }
 
-// wholeFault describes a slow fault by the worst that it has done, and not by its present state.
-func wholeFault(i *checker.Incident, where incident.Target) incident.Fault {
+// worstOfFault describes packet loss or interruptions by their worst period instead of their present state.
+func worstOfFault(i *checker.Incident, where incident.Target) incident.Fault {
 	line := &incident.PersistentFault{Loss: cmp.Or(i.Period.WorstLoss, i.Period.Loss)}
 	if i.Line != nil {
 		line.Interruptions, line.Loss = i.Line.Interruptions, cmp.Or(line.Loss, i.Line.Loss)
@@ -57,7 +58,7 @@ func wholeFault(i *checker.Incident, where incident.Target) incident.Fault {
 
 	return incident.Fault{
 		Where: where,
-		Text:  format.Textf("%s %s", name, lineHabit{line: line}),
-		Past:  format.Textf("%s %s", name, lineHabit{line: line, past: true}),
+		Text:  format.Textf("%s %s", name, faultBehavior{line: line}),
+		Past:  format.Textf("%s %s", name, faultBehavior{line: line, past: true}),
 	}
 }

@@ -17,34 +17,38 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file words the figures of a persistent fault, and chooses the mitigation for its incident.
+// This file describes a persistent fault (Incident.Line), such as steady packet loss or recurring interruptions, and chooses the
+// Corosync setting that mitigates it.
 
 // helpedFor is how long an incident says that a setting has helped.
 const helpedFor = 10 * time.Minute
 
-// hasFigure reports whether the incident's Line says what its paths do.
-func hasFigure(i *checker.Incident) bool {
+// hasPersistentFigures reports whether the persistent fault of an incident describes what happens on its paths now. It does not if the
+// paths are congested, or if the incident is about another fault on them.
+func hasPersistentFigures(i *checker.Incident) bool {
 	if i.Line == nil || i.Queue.Full() {
 		return false
 	}
 
 	lossBesideJitter := i.Cause == incident.Delay && i.Line.Loss.Lost >= period.EnoughLost
 
-	return i.Steady || i.Tolerated || (i.Line.Cause == i.Cause || lossBesideJitter) && i.Queue.Longest == 0 && !besideLine(i)
+	sameCause := i.Line.Cause == i.Cause || lossBesideJitter
+
+	return i.Steady || i.Tolerated || (sameCause && i.Queue.Longest == 0 && !outsidePersistentFault(i))
 }
 
-// besideLine reports whether none of the bad paths of an incident belongs to its Line. A second fault at one end of a line
-// begins like that.
-func besideLine(i *checker.Incident) bool {
+// outsidePersistentFault reports whether none of the bad paths of an incident belongs to its persistent fault. This happens when a
+// second fault begins at one end of a degraded link.
+func outsidePersistentFault(i *checker.Incident) bool {
 	bad := func(p incident.Path) bool { return i.HasSeen(p) }
 	known := len(i.Ends) > 0 && len(i.Line.Paths) > 0
 
 	return known && !slices.ContainsFunc(i.Line.Paths, bad)
 }
 
-// lineFault describes paths by their Line. It returns false if that does not say what they do.
-func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (incident.Fault, bool) {
-	if !hasFigure(i) {
+// describePersistentFault describes paths by the figures of their persistent fault. It returns false if those figures do not apply.
+func describePersistentFault(f *facts.Facts, i *checker.Incident, where incident.Target) (incident.Fault, bool) {
+	if !hasPersistentFigures(i) {
 		return incident.Fault{}, false
 	}
 
@@ -53,44 +57,48 @@ func lineFault(f *facts.Facts, i *checker.Incident, where incident.Target) (inci
 		line.Loss = i.Figure.Loss
 	}
 
-	name, habit := checker.PathsText(where), lineHabit{line: line}
+	name, behavior := checker.PathsText(where), faultBehavior{line: line}
 	fault := incident.Fault{
 		Where: where,
-		Text:  format.Textf("%s %s", name, habit),
-		Past:  format.Textf("%s %s", name, lineHabit{line: line, past: true}),
+		Text:  format.Textf("%s %s", name, behavior),
+		Past:  format.Textf("%s %s", name, faultBehavior{line: line, past: true}),
 	}
 
 	switch tuned := i.Verdict.Tuned.After(i.Opened); {
 	case i.Tolerated && tuned:
-		fault.Text = format.Textf("the new setting works, but %s still %s", name, habit)
-	case i.Tolerated && i.Line.Tolerated(): // Near the limit, a line is only not known to be costly.
-		fault.Text = format.Textf("%s %s, which Corosync tolerates", name, habit)
+		fault.Text = format.Textf("the new setting works, but %s still %s", name, behavior)
+	case i.Tolerated && i.Line.Tolerated():
+		// Near the limit, i.Tolerated only means that no harm is known. Claim tolerance only if the analysis confirms it.
+		fault.Text = format.Textf("%s %s, which Corosync tolerates", name, behavior)
 	case f.Within(i.Helped, helpedFor):
-		fault.Text = format.Textf("the new setting has helped, but %s still %s", name, habit)
+		fault.Text = format.Textf("the new setting has helped, but %s still %s", name, behavior)
 	}
 
 	return fault, true
 }
 
-// LossOutlastsCut reports whether a cut is repaired, and its paths go on with a loss that is costly or leaves no spare.
-// The incident of the cut keeps that line during its calm period.
+// LossOutlastsCut reports whether connectivity is restored, but the paths still lose enough packets to cause token timeouts or to be
+// useless as a backup link. The incident then reports that loss during its recovery period, instead of announcing a recovery.
 func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
 	if i.Cause != incident.Cut {
 		return false
 	}
 
 	loss := lossAroundCut(f, i)
-	hurts := f.Line().Hurts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
-	matters := hurts || policy.Packets(loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
+	causesTimeouts := f.Line().Hurts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
+	matters := causesTimeouts || policy.Packets(loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
 	whole := f.Split == nil && !facts.AwaitsRing(f) && len(facts.NonMembers(f)) == 0
-	rejoined := i.Place.Link == incident.AllLinks && i.Alarmed() && !i.Silent // The loss itself may renew the evidence of the incident.
+	// The packet loss itself may keep renewing the evidence of the incident, so the age of that evidence cannot always show the
+	// repair.
+	rejoined := i.Place.Link == incident.AllLinks && i.Alarmed() && !i.Silent
 	repaired := f.Ago(i.Warned) > 0 || facts.CutEnded(f, i) || rejoined
-	loses := loss.Lost >= period.EnoughLost && matters || lossBeforeCut(f, i) != nil
+	loses := (loss.Lost >= period.EnoughLost && matters) || lossBeforeCut(f, i) != nil
 
 	return loses && whole && repaired
 }
 
-// lossBeforeCut returns the fault that the paths of a cut had before it, until they have been measured again. It may be nil.
+// lossBeforeCut returns the packet loss or latency that the paths had before they went down, until they have been measured again. It
+// may be nil.
 func lossBeforeCut(f *facts.Facts, i *checker.Incident) *facts.LastSeen {
 	if l := f.LastSeenAt(i); l != nil && l.Cause.IsLossOrDelay() && i.HasKey(l.Key) {
 		return l
@@ -99,7 +107,7 @@ func lossBeforeCut(f *facts.Facts, i *checker.Incident) *facts.LastSeen {
 	return nil
 }
 
-// LossAfterCut words that loss.
+// LossAfterCut describes the packet loss for which LossOutlastsCut is true.
 func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
 	if l := lossBeforeCut(f, i); l != nil && lossAroundCut(f, i).Lost < period.EnoughLost {
 		return unmeasuredText(f, l, i.Fault.Where)
@@ -108,8 +116,8 @@ func LossAfterCut(f *facts.Facts, i *checker.Incident) format.Text {
 	return format.Textf("%s is back, but loses %s of its packets", checker.PathsText(i.Fault.Where), format.Loss(lossAroundCut(f, i).Ratio()))
 }
 
-// lossAroundCut returns the loss on the paths of a cut. The periods learn of its end a second after the probes. Until then
-// the paths have no line, and the loss from before the cut counts.
+// lossAroundCut returns the packet loss on paths that were down. The statistics register the repair a second later than the probes.
+// Until then the loss from before the failure counts, or the paths would seem healthy for a moment.
 func lossAroundCut(f *facts.Facts, i *checker.Incident) period.Count {
 	loss := lineAt(f, i, i.Fault.Where).Loss
 	if loss.Lost > 0 || f.In.Periods == nil {
@@ -125,13 +133,13 @@ func lossAroundCut(f *facts.Facts, i *checker.Incident) period.Count {
 	return loss
 }
 
-// lineHabit words what a line does, as the rest of a clause about its paths.
-type lineHabit struct {
+// faultBehavior describes a persistent fault as the predicate of a clause about its paths: "loses 3 % of its packets".
+type faultBehavior struct {
 	line *incident.PersistentFault
 	past bool
 }
 
-func (h lineHabit) String() string {
+func (h faultBehavior) String() string {
 	verb := func(present, past string) string {
 		if h.past {
 			return past
@@ -163,9 +171,10 @@ func (h lineHabit) String() string {
 	return strings.Join(parts, " and ")
 }
 
-// addOutlook adds how often the fault costs the token, if that is known well enough, and how often knet has noticed it.
-func (tell Describer) addOutlook(a *account, i *checker.Incident) {
-	ofLine := hasFigure(i) && i.Line.Judged()
+// addOutlook adds how often the fault causes a token timeout, if the estimate is good enough, and how often knet has taken a link
+// down.
+func (desc Describer) addOutlook(a *account, i *checker.Incident) {
+	ofLine := hasPersistentFigures(i) && i.Line.Judged()
 
 	switch {
 	case ofLine && i.Line.TokenLoss.Telling():
@@ -175,14 +184,15 @@ func (tell Describer) addOutlook(a *account, i *checker.Incident) {
 	}
 
 	if ofLine && i.Line.Flaps > 0 {
-		a.add(incident.EffectFlaps, format.Textf("Corosync on %s took a link down %s", tell.Local.Name, rules.TimesText(i.Line.Flaps)))
+		a.add(incident.EffectFlaps, format.Textf("Corosync on %s took a link down %s", desc.Local.Name, rules.TimesText(i.Line.Flaps)))
 	}
 }
 
-// TokenRisk says what follows from an incident that threatens the token.
+// TokenRisk describes the token timeouts that an incident has caused or is expected to cause.
 func TokenRisk(f *facts.Facts, i *checker.Incident) format.Text {
 	switch risk := i.Verdict.Risk; {
-	case risk.PerHour > 0 && risk.High < 10*risk.Low: // A wider interval is not worth reading.
+	case risk.PerHour > 0 && risk.High < 10*risk.Low:
+		// Give a rate only if its confidence interval spans less than a factor of ten. Otherwise the figure would mislead.
 		return format.Textf("the fault causes a token timeout %s", format.HowOften(time.Duration(float64(time.Hour)/risk.PerHour)))
 	case i.Steady:
 		return format.TextOf("the fault causes occasional token timeouts")
@@ -200,35 +210,36 @@ type howOften checker.Rate
 
 func (r howOften) String() string { return format.HowOften(r.Every.Duration()) }
 
-// mitigationOf returns the setting with which Corosync tolerates the fault of an incident, or nil. It is nil, too, if the level
-// needs none.
+// mitigationOf returns the setting with which Corosync would tolerate the fault of an incident. It returns nil if no setting helps, as
+// with congestion or a dead link, or if the fault causes no token timeouts.
 func mitigationOf(f *facts.Facts, i *checker.Incident) *incident.Mitigation {
 	switch {
 	case f.LossAnalysis == nil, i.Verdict.ActiveLevel < policy.Costly, i.Queue.Full():
 		return nil
-	case passingGaps(i) && i.Line == nil:
+	case briefInterruptions(i) && i.Line == nil:
 		return f.LossAnalysis.GapMitigation
 	case i.Silent, cutAcross(f, i) && !i.StandsBy(f.Now, f.Division):
 		return nil
 	case incident.HeldUp(i) && i.Line == nil:
 		return f.LossAnalysis.GapMitigation
-	case hasFigure(i), incident.LosesPackets(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
+	case hasPersistentFigures(i), incident.LosesPackets(i) && !onset.SurelyTooMuch(i.Probes.Lost, i.Probes.Sent):
 		return f.LossAnalysis.Mitigation
 	}
 
 	return nil
 }
 
-// awaitsMeasurement reports whether a costly slow fault has no mitigation only because corosync.conf has just changed.
+// awaitsMeasurement reports whether a fault that causes token timeouts lacks a mitigation only because corosync.conf has just changed.
 func awaitsMeasurement(f *facts.Facts, i *checker.Incident) bool {
 	if f.LossAnalysis == nil || !f.LossAnalysis.Measuring {
 		return false
 	}
 
-	return i.Verdict.ActiveLevel >= policy.Costly && (i.Cause.IsLossOrDelay() || passingGaps(i))
+	return i.Verdict.ActiveLevel >= policy.Costly && (i.Cause.IsLossOrDelay() || briefInterruptions(i))
 }
 
-// passingGaps reports whether an incident has gaps, none of which has become a cut or has cost a member.
-func passingGaps(i *checker.Incident) bool {
+// briefInterruptions reports whether an incident consists of short interruptions, none of which has caused the loss of a member or of
+// quorum.
+func briefInterruptions(i *checker.Incident) bool {
 	return i.Verdict.Kind == policy.Gap && len(i.Lost) == 0 && !i.NoQuorum
 }

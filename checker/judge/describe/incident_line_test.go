@@ -26,7 +26,7 @@ func TestFigureOfOtherPaths(t *testing.T) {
 	} {
 		i := &checker.Incident{Cause: incident.Loss, Line: line, Ends: x.ends, Across: x.across}
 
-		if fault, got := lineFault(&facts.Facts{}, i, incident.Target{}); got != x.want {
+		if fault, got := describePersistentFault(&facts.Facts{}, i, incident.Target{}); got != x.want {
 			t.Errorf("%s: %q", name, fault.Text)
 		}
 	}

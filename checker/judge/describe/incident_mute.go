@@ -11,21 +11,23 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// mute notes what acknowledgements, silences and planned work mean for an open incident.
+// mute records whether an acknowledgement, a silence or planned work suppresses the notifications of an open incident.
 func mute(f *facts.Facts, i *checker.Incident) {
 	i.Parts = faultyParts(f, i.Kind, i.Traits().HAFault)
 	i.Unacknowledged = f.In.Acknowledged.Outgrown(i.Key)
 	i.Muted, i.MutedBy = whyMuted(f, i)
 }
 
-// faultyParts names what has a kind of fault, of which one incident stands for all.
+// faultyParts names the ports, disks, nodes or guests that share one incident. An acknowledgement covers only these, so a fault of a
+// further part alerts again.
 func faultyParts(f *facts.Facts, kind incident.Kind, ofHA incident.HAFault) (parts []string) {
 	switch kind {
 	case incident.KindPort:
 		for _, p := range FaultyPorts(f) {
 			parts = append(parts, fmt.Sprintf("port %s of node %d", p.Port, p.node.ID))
 		}
-	case incident.KindDisk: // The incident has only the nodes with the worst fault.
+	case incident.KindDisk:
+		// The incident names only the nodes with the worst fault, so list all faulty disks here.
 		for _, d := range f.Disks {
 			parts = append(parts, fmt.Sprintf("disk of node %d", d.Node.ID))
 		}
@@ -57,9 +59,9 @@ func faultyParts(f *facts.Facts, kind incident.Kind, ofHA incident.HAFault) (par
 	return parts
 }
 
-// whyMuted returns why an incident causes no notifications, with and without the reason that a person has typed. Both
-// are empty if it does. An incident that costs this node its quorum, that resets a node, or in which quorum is forced,
-// is never muted. Only a reset that is over can be acknowledged.
+// whyMuted returns why an incident causes no notifications, with and without the reason that the administrator has entered. Both are
+// empty if it is not muted. An incident is never muted while this node has no quorum, a node is about to be fenced, or quorum is
+// forced. Fencing can be acknowledged only after it has happened.
 func whyMuted(f *facts.Facts, i *checker.Incident) (why, by string) {
 	if reason, found := f.In.Acknowledged.Reason(i.Key, incident.Extent(i)); found && incident.CanWait(i) {
 		return checker.MutedByAcknowledgement + ": " + reason, checker.MutedByAcknowledgement
@@ -81,19 +83,21 @@ func whyMuted(f *facts.Facts, i *checker.Incident) (why, by string) {
 	}
 
 	unplanned := func(node uint32) bool { return !isPlanned(f, node) }
-	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, unplanned) && !unsettles(f, i) {
+	if len(i.Place.Side) > 0 && !slices.ContainsFunc(i.Place.Side, unplanned) && !keepsRingReforming(f, i) {
 		by = "planned work on " + checker.Names(f.Refs(i.Place.Side))
 	}
 	return by, by
 }
 
-// unsettles reports whether an incident keeps the ring from settling. That endangers all nodes, wherever its cause lies.
-func unsettles(f *facts.Facts, i *checker.Incident) bool {
-	return Divides(f, i) && !f.Split.Transitive || f.Ring.Unsettled && i.TokenLosses > 0
+// keepsRingReforming reports whether an incident prevents a stable membership. That endangers all nodes, so planned work on one node
+// must not mute it.
+func keepsRingReforming(f *facts.Facts, i *checker.Incident) bool {
+	return (Divides(f, i) && !f.Split.Transitive) || (f.Ring.Unsettled && i.TokenLosses > 0)
 }
 
-// isPlanned reports whether a node is being shut down or rebooted, or is in maintenance and has no guest to lose. An LRM writes
-// the mode "restart" for a reboot, but also when it is stopped alone: then the node does not leave the membership cleanly.
+// isPlanned reports whether a node is being shut down or rebooted, or is in maintenance and has no guests. An LRM writes the mode
+// "restart" for a reboot, but also when only the LRM is stopped. That mode therefore counts only after the node has left the
+// membership cleanly.
 func isPlanned(f *facts.Facts, node uint32) bool {
 	if !f.In.Proxmox.Known(proxmox.PartHA) {
 		return false

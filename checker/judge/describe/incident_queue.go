@@ -15,10 +15,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file gives an incident the queue on its paths, and has the words for that.
+// This file finds the queue that delays the packets of an incident, and describes it.
 
-// followQueue updates the queue of an incident.
-func followQueue(f *facts.Facts, i *checker.Incident) {
+// updateQueue updates the queue of an incident.
+func updateQueue(f *facts.Facts, i *checker.Incident) {
 	old := i.Queue
 	i.Queue.Wait = 0
 	if i.Cause != incident.Delay {
@@ -27,21 +27,26 @@ func followQueue(f *facts.Facts, i *checker.Incident) {
 
 	seen := queuesOn(f, i)
 	q := explainingQueue(seen, i)
-	if !q.Full() || q.Node != old.Node && portDrained(f, i) {
+	if !q.Full() || (q.Node != old.Node && portDrained(f, i)) {
+		// No queue is full, or the incident's port has drained and the queue belongs to another fault, whose location this incident
+		// must not adopt.
 		return
 	}
 
-	// A full port drops bulletins, too. And it is seen to be empty a moment before the round trips are short again.
+	// Keep blaming the known port. A congested port also drops the bulletins that name it, and it is seen empty a moment before the
+	// latency falls. Without this, the text would alternate between the port and the whole link.
 	if old.AtPort() && !q.AtPort() && !seesQueueElsewhere(f, old.Node.ID, i) {
 		q.Node, q.Port, q.Task, q.TaskFor = old.Node, old.Port, old.Task, old.TaskFor
 	}
 
 	if !q.AtPort() && silentAcross(f, i) {
+		// The link is down. Its unanswered probes would look like a growing queue.
 		return
 	}
 
 	q.Longest = old.Longest
-	if facts.FaultLasts(f, i) || old.Longest == 0 { // Otherwise it may be the queue of another incident.
+	if facts.FaultLasts(f, i) || old.Longest == 0 {
+		// During the recovery period, a longer wait may belong to another incident.
 		q.Longest = max(old.Longest, q.Wait)
 	}
 	q.Traffic = old.Traffic.With(trafficInto(f, seen))
@@ -50,8 +55,9 @@ func followQueue(f *facts.Facts, i *checker.Incident) {
 	i.Queue = q
 }
 
-// jittersAcross reports whether the round trips of this node across an incident jitter by a good part of their wait. In a queue that
-// stands, fills or drains, each packet waits about as long as the one before. Once found, jitter may fall by half.
+// jittersAcross reports whether the jitter on this node's paths in an incident is a significant part of their delay. That
+// distinguishes jitter from a queue, in which each packet waits about as long as the previous one. Once jitter is detected, the
+// threshold is halved, so that the text does not flap.
 func jittersAcross(f *facts.Facts, i *checker.Incident) bool {
 	const waitsPerJitter = 20
 
@@ -63,13 +69,13 @@ func jittersAcross(f *facts.Facts, i *checker.Incident) bool {
 
 		least := max(facts.MinQueueWait, (ten.RTT.P50-p.Obs.Summary.RTT.Min)/waitsPerJitter)
 
-		return ten.Jitter >= least || i.Queue.Jitters && ten.Jitter >= least/2
+		return ten.Jitter >= least || (i.Queue.Jitters && ten.Jitter >= least/2)
 	})
 }
 
 // portDrained reports whether the port of an incident is empty, and any queue on its paths belongs to another fault.
 func portDrained(f *facts.Facts, i *checker.Incident) bool {
-	return nextPortFull(f, i) || i.Queue.AtPort() && f.Ago(i.Warned) > 0
+	return nextPortFull(f, i) || (i.Queue.AtPort() && f.Ago(i.Warned) > 0)
 }
 
 // nextPortFull reports whether the port of an incident is empty, and that of a node outside its place is full.
@@ -83,8 +89,8 @@ func nextPortFull(f *facts.Facts, i *checker.Incident) bool {
 	return len(full) > 0 && !slices.Contains(full, i.Queue.Node.ID) && !slices.ContainsFunc(full, i.Place.Has)
 }
 
-// silentAcross reports whether a cut has silenced all paths from this node across an incident. A queue on a line lets late
-// answers through, and one that overflows drops single probes first.
+// silentAcross reports whether all of this node's paths in an incident are down rather than congested. A congested link still delivers
+// late answers, and drops single probes before it drops all.
 func silentAcross(f *facts.Facts, i *checker.Incident) bool {
 	mayBeQueue := func(p *facts.Path) bool {
 		dropped := p.Ten != nil && slices.ContainsFunc(p.Ten.Bursts, func(runs uint64) bool { return runs > 0 })
@@ -95,7 +101,7 @@ func silentAcross(f *facts.Facts, i *checker.Incident) bool {
 	return cutAcross(f, i) && !slices.ContainsFunc(f.Paths, mayBeQueue)
 }
 
-// preferred reports whether knet, in passive mode, uses a link while all work. It does not leave a link for being slow.
+// preferred reports whether knet in passive mode uses a link while all links work. knet does not leave a link because of high latency.
 func preferred(f *facts.Facts, number int) bool {
 	link, ok := f.In.Cluster.Link(number)
 	if !ok {
@@ -126,7 +132,9 @@ func queuesOn(f *facts.Facts, i *checker.Incident) []seenQueue {
 				onPath := t.Link == q.Link && i.Place.Concerns(incident.PathOf(v.Node, t.Node, t.Link))
 				return onPath && incident.CauseOf(t.Cause) == incident.Delay
 			}
-			behindPort := func(p *facts.Path) bool { // A peer lists its troubles some seconds later than its queue.
+			// A peer reports its congested port some seconds before it lists the affected paths, so also match the port with this
+			// node's own paths.
+			behindPort := func(p *facts.Path) bool {
 				toPort := q.Own && p.Obs.Node == v.Node && p.Obs.Link == q.Link
 				return toPort && (p.Queue.Full() || p.LostLately()) && i.Place.Concerns(f.Edge(p))
 			}
@@ -164,7 +172,7 @@ func trafficInto(f *facts.Facts, all []seenQueue) (most incident.Traffic) {
 			continue
 		}
 
-		// Without sites, any other node may send the other way.
+		// Add only nodes of the same site. Without sites, another node may be sending in the opposite direction.
 		for _, other := range f.Nodes {
 			if other.ID != n.ID && other.Site == n.Site && n.Site != "" {
 				sum.Rate += byNode[other.ID].Rate
@@ -202,7 +210,8 @@ func explainingQueue(all []seenQueue, i *checker.Incident) incident.Queue {
 	return cmp.Or(port, line)
 }
 
-// queueFault describes the paths of an incident that delay packets. It calls them full only with a sign of a load.
+// queueFault describes paths with high latency. It calls them congested only if there is evidence of traffic, because the link itself
+// may be at fault.
 func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) incident.Fault {
 	q := i.Queue
 	if q.Longest == 0 {
@@ -211,7 +220,7 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 
 	name := checker.QueuePlace(q, where)
 
-	// Only a port tells in which direction they wait.
+	// The direction of the delay is known only if the queue is in a node's port.
 	perTrip := " per round trip"
 	if q.AtPort() {
 		perTrip = ""
@@ -230,7 +239,8 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 	switch wait, loss := format.RoundWait(i.Figure.Wait), i.Figure.Loss; {
 	case q.OnlyJitters() && loss.Lost >= period.EnoughLost:
 		fault.Text = format.Textf("%s has high jitter, and loses %s of its packets: the others wait up to %s%s", name, format.Loss(loss.Ratio()), wait, perTrip)
-	case q.Full(), q.OnlyJitters(): // Jitter lets some packets pass in time.
+	case q.Full(), q.OnlyJitters():
+		// With jitter some packets arrive on time, so the fault can be present although no queue is full.
 		fault.Text = format.Textf(present, name, wait, perTrip)
 	default:
 		fault.Text = fault.Past
@@ -238,15 +248,15 @@ func queueFault(f *facts.Facts, i *checker.Incident, where incident.Target) inci
 	return fault
 }
 
-// detourFault describes a wait that has not ended, but counts as distance.
+// detourFault describes additional latency that is so constant that it counts as a longer route.
 func detourFault(where incident.Target, longer time.Duration) incident.Fault {
 	const words = "%s seems to have a longer route: each round trip still takes %s longer"
 
 	return faultOf(where, words, words, checker.PathsText(where), format.RoundWait(checker.Seconds(longer)))
 }
 
-// BlameQueue returns the first clause of the summary of a split that a full queue causes. Before the split, that clause
-// would speak of lost contact.
+// BlameQueue returns the first clause of the summary of a network partition that congestion causes. Before the membership has changed,
+// it replaces the clause, which would wrongly speak of lost contact.
 func BlameQueue(f *facts.Facts, i *checker.Incident, clause format.Text) format.Text {
 	if !f.Split.Happened || f.Split.Partitions[0].Basis != checker.BasisObserved {
 		return i.Fault.Text

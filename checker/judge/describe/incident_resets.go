@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file adds countdowns and resets to the texts of incidents.
+// This file adds watchdog countdowns and fencing ("resets") to the texts of incidents.
 
 // countingNode returns the node of a countdown that runs, or nil.
 func countingNode(f *facts.Facts, r *outage.Reset) *checker.HANode {
@@ -30,8 +30,8 @@ func countsDown(open incident.Open, i *checker.Incident) bool {
 	return slices.ContainsFunc(open.ResetsOf(i), func(r outage.Reset) bool { return r.Running() })
 }
 
-// OwnCountdown returns the node of an incident that a fault of its own is about to reset. It returns nil if the repair
-// of the network prevents all resets.
+// OwnCountdown returns the node of an incident that is about to be fenced because of a fault of the node itself. It returns nil if
+// repairing the network prevents all fencing.
 func OwnCountdown(f *facts.Facts, i *checker.Incident, open incident.Open) *checker.HANode {
 	for _, r := range open.ResetsOf(i) {
 		n := countingNode(f, &r)
@@ -50,16 +50,22 @@ func ResetInstruction(f *facts.Facts, n *checker.HANode, open incident.Open) inc
 
 	switch quorum := in.Action == incident.ActionRestoreQuorum; {
 	case BadLinkExplains(f, n):
+		// The node's services are only waiting for Corosync. Restarting them would waste the remaining time.
 		return BadLinkCondition(f, open).instruction
 	case line != nil && incident.AsksForWork(line.Instruction) && n.Cause == proxmox.FenceRing && n.Repairable():
+		// A degraded link keeps the ring from forming. Its incident has a more specific action than "repair the network".
 		return line.Instruction
 	case in.Action == incident.ActionAwaitJoin:
 		in.Joined = facts.Newcomers(f)
 	case quorum && justRejoined(f, node.ID), in.Action == incident.ActionRestoreRing && ringRestored(f, open):
+		// The fault is repaired, but the countdown shows until the LRM next renews the watchdog. Advise waiting instead of a repair
+		// that is already done.
 		repaired := *n
 		repaired.Cause = proxmox.FenceRepaired
 		in = repaired.Remedy(node)
-	case quorum && peer != nil && peer.View != nil && !peer.View.Corosync: // Of a silent node, HA shows only that it has no quorum.
+	case quorum && peer != nil && peer.View != nil && !peer.View.Corosync:
+		// HA shows only that the node has no quorum, but its last bulletin says that Corosync is not running. Repairing the network
+		// alone would not bring the node back.
 		saves, deadline := in.Saves, in.Deadline
 		in = bringBack(f, in.Target.Nodes, true)
 		in.Saves, in.Deadline = saves, deadline
@@ -68,7 +74,7 @@ func ResetInstruction(f *facts.Facts, n *checker.HANode, open incident.Open) inc
 	}
 
 	in = onServices(f, in)
-	in.Deadline = triedDeadline(f, in)
+	in.Deadline = achievableDeadline(f, in)
 
 	return in
 }
@@ -80,17 +86,17 @@ func justRejoined(f *facts.Facts, node uint32) bool {
 	return p != nil && p.Member == checker.Yes && f.Daemon.Quorate() && f.Within(p.State.JoinedAt, 2*facts.BulletinLag)
 }
 
-// ringRestored reports whether the whole cluster has its ring, which is new or has no faulty path left. The countdowns
-// show that only with their next renewal.
+// ringRestored reports whether all nodes are in one quorate ring that is either new or has no faulty path left. The watchdog
+// countdowns stop only at their next renewal.
 func ringRestored(f *facts.Facts, open []checker.Incident) bool {
 	whole := !f.Ring.Forming && f.Split == nil && f.Daemon.Quorate()
 	faulty := func(i checker.Incident) bool { return !i.Traits().Condition && !i.Cause.IsLocal() && !IsOver(f, &i) }
 
-	return whole && (f.Ring.Young || len(open) > 0 && !slices.ContainsFunc(open, faulty))
+	return whole && (f.Ring.Young || (len(open) > 0 && !slices.ContainsFunc(open, faulty)))
 }
 
-// avoidableResets returns the nodes whose resets the repair of an incident may still prevent, and the earliest of their
-// deadlines. If this side of a cut counts down, these are its own nodes, whichever incident has their countdowns.
+// avoidableResets returns the nodes whose fencing the repair of an incident may still prevent, and the earliest of their deadlines. If
+// watchdogs count down on this side of a network partition, it returns those nodes, whichever incident holds their countdowns.
 func avoidableResets(f *facts.Facts, i *checker.Incident, open incident.Open) (nodes []checker.NodeRef, deadline *checker.Seconds) {
 	if f.HA == nil {
 		return nil, nil
@@ -125,11 +131,11 @@ func avoidableResets(f *facts.Facts, i *checker.Incident, open incident.Open) (n
 // maxResetClauses is the number of nodes that a title names one by one.
 const maxResetClauses = 3
 
-// withResets adds the countdowns and resets of an incident to its account. The first of them stands for the fault if
-// nothing in the network explains them.
-func (tell Describer) withResets(i *checker.Incident, a account) account {
+// withResets adds the countdowns and the fencing of an incident to its account. If no network fault explains them, the first one
+// becomes the fault itself.
+func (desc Describer) withResets(i *checker.Incident, a account) account {
 	ofNode := i.Cause == incident.Watchdog || i.Cause == incident.Corosync
-	effects := tell.resetEffects(i, ofNode)
+	effects := desc.resetEffects(i, ofNode)
 
 	switch {
 	case len(effects) == 0:
@@ -149,31 +155,33 @@ func (tell Describer) withResets(i *checker.Incident, a account) account {
 }
 
 // resetEffects describes the countdowns of an incident, then what came of those that have ended.
-func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.Effect {
+func (desc Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.Effect {
 	var running, ended account
 	var counting int
 	var down []outage.Reset
 
-	// A countdown that has ended well does not describe a Corosync that has stopped again.
-	stoppedAgain := i.Cause == incident.Corosync && facts.FaultLasts(tell.Facts, i) && !Revived(tell.Facts, i)
+	// If Corosync has stopped a second time, "was not fenced" from the first countdown would be false reassurance.
+	stoppedAgain := i.Cause == incident.Corosync && facts.FaultLasts(desc.Facts, i) && !Revived(desc.Facts, i)
 
-	resets := tell.Open.ResetsOf(i)
+	resets := desc.Open.ResetsOf(i)
 	for k, r := range slices.Backward(resets) {
-		n := countingNode(tell.Facts, &r)
+		n := countingNode(desc.Facts, &r)
 		newest := !slices.ContainsFunc(resets[k+1:], func(x outage.Reset) bool { return x.Node == r.Node })
 
 		switch {
-		case n != nil && (ofNode || !tell.outcomeAnnounces(i, n)):
+		case n != nil && (ofNode || !desc.outcomeAnnounces(i, n)):
 			if counting++; counting <= maxResetClauses {
 				running.add(incident.EffectCountdown, format.TextOf(n.Countdown()))
 				running.add(incident.EffectGuests, checker.GuestsGoDown(r.Guests))
 			}
-		case r.Since.Before(i.Returned) && facts.FaultLasts(tell.Facts, i): // It belongs to the last time.
+		case r.Since.Before(i.Returned) && facts.FaultLasts(desc.Facts, i):
+			// The countdown belongs to an earlier occurrence of the fault, and would be mistaken for the present one.
 		case r.WentDown():
 			ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
 			down = append(down, r)
 		case r.State == outage.ResetPrevented && ofNode && newest && !stoppedAgain:
-			if mayBeFenced(tell.Facts, r.Node, r.Since) {
+			if mayBeFenced(desc.Facts, r.Node, r.Since) {
+				// The node may have been fenced later, so do not claim that it was not.
 				ended.add(incident.EffectReset, format.TextOf(r.Counted()))
 			} else {
 				ended.add(incident.EffectReset, format.TextOf(r.Outcome()))
@@ -191,8 +199,8 @@ func (tell Describer) resetEffects(i *checker.Incident, ofNode bool) []incident.
 }
 
 // outcomeAnnounces reports whether the outcome in an incident's title names the reset of a node.
-func (tell Describer) outcomeAnnounces(i *checker.Incident, n *checker.HANode) bool {
-	return !tell.Foreseen[n.Name].IsZero() && n.Cause == proxmox.FenceNoQuorum && !tell.outcomeAcross(i).IsZero()
+func (desc Describer) outcomeAnnounces(i *checker.Incident, n *checker.HANode) bool {
+	return !desc.Foreseen[n.Name].IsZero() && n.Cause == proxmox.FenceNoQuorum && !desc.outcomeAcross(i).IsZero()
 }
 
 // moreNodes returns the clause about those of n nodes that a title does not name, if there are any.

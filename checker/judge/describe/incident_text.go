@@ -13,70 +13,73 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A Describer words the incidents of paths and hosts. What it says about one can depend on the others.
+// A Describer writes the texts of incidents about paths and hosts. It has all open incidents, because the text of one can depend on
+// the others.
 type Describer struct {
 	*facts.Facts
 	Open incident.Open
 }
 
 // account describes an incident on these paths, or on its nodes: what is broken, its effects, and what explains it.
-func (tell Describer) account(i *checker.Incident, paths incident.Target) account {
-	outcome := tell.outcomeAcross(i)
+func (desc Describer) account(i *checker.Incident, paths incident.Target) account {
+	outcome := desc.outcomeAcross(i)
 	a := account{reason: i.Reason}
 
 	switch {
 	case i.Cause.IsLocal() || i.Cause == incident.Unknown:
-		a.Fault = nodeFault(tell.Facts, i)
-	case aboutRise(i):
+		a.Fault = nodeFault(desc.Facts, i)
+	case isLatencyRise(i):
 		a.Fault = riseFault(i.LastRise(), i.Figure.Loss, paths)
 	default:
-		cut := !outcome.IsZero() && tell.Split.Transitive && cutAcross(tell.Facts, i)
-		a.Fault = pathFault(tell.Facts, i, paths, i.Silent || cut)
+		cut := !outcome.IsZero() && desc.Split.Transitive && cutAcross(desc.Facts, i)
+		a.Fault = pathFault(desc.Facts, i, paths, i.Silent || cut)
 	}
 
 	if incident.LosesPackets(i) && i.Period.Loss.Lost >= period.FewLost {
-		a.Fault.Past = wholeFault(i, a.Fault.Where).Past
+		// The closing notification gives the loss of the worst period. The present figure has fallen by then.
+		a.Fault.Past = worstOfFault(i, a.Fault.Where).Past
 	}
 
-	over := IsOver(tell.Facts, i)
-	if aboutRise(i) {
+	over := IsOver(desc.Facts, i)
+	if isLatencyRise(i) {
 		over = i.Unusual == nil || i.Verdict.Repaired
 	}
 	if over && !i.Tolerated {
 		a.Fault.Text = a.Fault.Past
 	}
-	if outcome.IsZero() && !aboutRise(i) {
-		a.Fault = withCourse(tell.Facts, i, a.Fault)
+	if outcome.IsZero() && !isLatencyRise(i) {
+		a.Fault = withRecurrence(desc.Facts, i, a.Fault)
 	}
-	if LossOutlastsCut(tell.Facts, i) {
-		a.Fault.Text = LossAfterCut(tell.Facts, i)
+	if LossOutlastsCut(desc.Facts, i) {
+		a.Fault.Text = LossAfterCut(desc.Facts, i)
 	}
-	if l := tell.LastSeenAt(i); i.Outdated && l != nil && !over {
-		a.Fault.Text = unmeasuredText(tell.Facts, l, paths)
+	if l := desc.LastSeenAt(i); i.Outdated && l != nil && !over {
+		// No probes measure the paths now, so the text must not present the old figures as current.
+		a.Fault.Text = unmeasuredText(desc.Facts, l, paths)
 	}
 	addRise(&a, i)
 
 	onPaths := !over && !i.Cause.IsLocal() && i.Cause != incident.Unknown
 	if onPaths {
-		a.add(incident.EffectSecondFault, portsBehind(tell.Facts, paths))
+		a.add(incident.EffectSecondFault, portsBehind(desc.Facts, paths))
 	}
 	if i.TokenLosses > 0 {
 		a.add(incident.EffectTokenLost, format.Textf("Corosync lost the token %s", rules.TimesText(i.TokenLosses)))
 	}
 	if !outcome.IsZero() {
 		a.add(incident.EffectOutcome, outcome)
-	} else if !over || facts.ExpectedBack(tell.Facts, i) {
-		tell.addProspects(&a, i)
+	} else if !over || facts.ExpectedBack(desc.Facts, i) {
+		desc.addRisks(&a, i)
 	}
 	if onPaths {
-		a.add(incident.EffectSecondFault, deadLinksText(tell.Facts, paths, tell.Open))
+		a.add(incident.EffectSecondFault, deadLinksText(desc.Facts, paths, desc.Open))
 	}
 
 	return a
 }
 
-// withCourse adds to a fault how often it has come. The figures of a line say that themselves.
-func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incident.Fault {
+// withRecurrence adds to a fault how often it has occurred, unless the figures of a persistent fault already say that.
+func withRecurrence(f *facts.Facts, i *checker.Incident, fault incident.Fault) incident.Fault {
 	v := &i.Verdict
 
 	recurrence := v.Occurrences()
@@ -88,11 +91,12 @@ func withCourse(f *facts.Facts, i *checker.Incident, fault incident.Fault) incid
 		return faultOf(fault.Where, "%s is flapping: it went down %s in %s", "%s went down %s in %s",
 			checker.PathsText(fault.Where), rules.TimesText(recurrence.Count), format.Rough(recurrence.Began.Sub(recurrence.First)))
 	}
-	if recurrence.Count < 2 || hasFigure(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
+	if recurrence.Count < 2 || hasPersistentFigures(i) || v.Kind == policy.Cut || v.Kind == policy.Flap {
 		return fault
 	}
 
-	if i.Figure.Wait > 0 && i.Figure.At.After(recurrence.First) { // The time stays as long as the figure.
+	if i.Figure.Wait > 0 && i.Figure.At.After(recurrence.First) {
+		// The figure is held for some seconds. Hold the period with it, or the text would change in every Step.
 		recurrence.Last = i.Figure.At
 	}
 
@@ -110,26 +114,26 @@ func IsOver(f *facts.Facts, i *checker.Incident) bool {
 	return !facts.FaultLasts(f, i) || repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
 }
 
-// addProspects adds what may follow from a fault that lasts, and has not divided the cluster.
-func (tell Describer) addProspects(a *account, i *checker.Incident) {
-	if tell.Ring.Unsettled {
+// addRisks adds the possible consequences of a fault that continues and has not partitioned the cluster.
+func (desc Describer) addRisks(a *account, i *checker.Incident) {
+	if desc.Ring.Unsettled {
 		a.add(incident.EffectUnsettled, format.Textf("the ring keeps re-forming"))
 	}
 	if len(i.Place.Side) == 0 {
 		return
 	}
 
-	lastLink := onLastLink(tell.Facts, i, tell.Open)
+	lastLink := onLastLink(desc.Facts, i, desc.Open)
 	if lastLink {
 		a.add(incident.EffectLastLink, format.Textf("it is the only working link between these nodes"))
 	}
-	a.add(incident.EffectMayFence, mayFence(tell.Facts, i))
-	tell.addOutlook(a, i)
-	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(tell.Now) {
+	a.add(incident.EffectMayFence, mayFence(desc.Facts, i))
+	desc.addOutlook(a, i)
+	if i.Cause == incident.Flows && i.Verdict.Seen.Recurs(desc.Now) {
 		a.add(incident.EffectFlaps, format.Textf("Corosync's packets use it: the link went down %s", rules.TimesText(i.Verdict.Seen.Count)))
 	}
 	if (lastLink || i.Place.Link == incident.AllLinks) && i.Severity >= checker.Warning && !i.Cause.IsLocal() {
-		a.add(incident.EffectAtStake, impactOfFailure(tell.Facts, i))
+		a.add(incident.EffectAtStake, impactOfFailure(desc.Facts, i))
 	}
 }
 
@@ -138,7 +142,7 @@ func faultOf(where incident.Target, present, past string, args ...any) incident.
 	return incident.Fault{Where: where, Text: format.Textf(present, args...), Past: format.Textf(past, args...)}
 }
 
-// pathFault describes a fault of paths. silent says that nothing passes on them at present.
+// pathFault describes a fault of paths. silent says that no packets pass on them at present.
 func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silent bool) incident.Fault {
 	const flows = " the packets of some flows: a member of a bond, or one of several equal-cost paths, is faulty"
 
@@ -146,7 +150,7 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return fault
 	}
 
-	if fault, ok := lineFault(f, i, where); ok && !silent {
+	if fault, ok := describePersistentFault(f, i, where); ok && !silent {
 		return fault
 	}
 
@@ -158,11 +162,13 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 		return faultOf(where, "%s was interrupted for %s", "%s was interrupted for %s", name, i.Verdict.Largest)
 	case cause == incident.Cut && !facts.FaultLasts(f, i):
 		return faultOf(where, "%s was down", "%s was down", name)
-	case cause == incident.Cut && i.Place.Inside: // A part of it may work again.
+	case cause == incident.Cut && i.Place.Inside:
+		// Some of the paths behind a switch may work again, so "is down" would claim too much.
 		return faultOf(where, "%s has failed", "%s failed", name)
 	case cause == incident.Cut:
 		return faultOf(where, "%s is down", "%s was down", name)
 	case cause == incident.Knet && i.Verdict.ActiveLevel != policy.Urgent && i.Verdict.Kind == policy.Flap:
+		// The link comes back by itself, which it would not do if a firewall blocked it.
 		return faultOf(where, "%s loses some of Corosync's packets", "%s lost some of Corosync's packets", name)
 	case cause == incident.Knet:
 		return faultOf(where, "%s blocks Corosync's packets, but lets others pass", "%s blocked Corosync's packets, but let others pass", name)
@@ -189,8 +195,8 @@ func pathFault(f *facts.Facts, i *checker.Incident, where incident.Target, silen
 	return lossFault(i, where)
 }
 
-// silentAfterDelay reports whether paths that jittered or were slow have failed. A queue that is still full, or has a load,
-// can be silent for as long without that.
+// silentAfterDelay reports whether paths that had jitter or high latency have now failed completely. A congested link is excluded,
+// because it can be silent for as long without having failed.
 func silentAfterDelay(i *checker.Incident) bool {
 	q := i.Queue
 	wasSlow := q.Longest > 0 && !q.Full() && !q.Loaded()
@@ -198,18 +204,24 @@ func silentAfterDelay(i *checker.Incident) bool {
 	return i.Cause == incident.Delay && i.Silent && (q.OnlyJitters() || wasSlow)
 }
 
-// silenceFault describes a silence on all links that has cost members or is about to, if nodes without power would look
-// the same. It blames neither them nor the network.
+// silenceFault describes nodes that are unreachable on all links and have left the membership or are about to. A power failure would
+// look the same, so the text blames neither the nodes nor the network. It returns false for any other fault.
 func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (fault incident.Fault, ok bool) {
-	divided := Divides(f, i) && f.Split.Transitive || !facts.FaultLasts(f, i) && (i.Result.Fate != "" && i.Result.Fate != outage.ResultUnsettled || i.PartOf != "" && !i.Split.IsZero())
-	divided = divided || f.Split == nil && allUnseen(f, where.Nodes)
+	dividesNow := Divides(f, i) && f.Split.Transitive
+	hasResult := i.Result.Fate != "" && i.Result.Fate != outage.ResultUnsettled
+	partOfSplit := i.PartOf != "" && !i.Split.IsZero()
+	dividedEarlier := !facts.FaultLasts(f, i) && (hasResult || partOfSplit)
+	neverJoined := f.Split == nil && allUnseen(f, where.Nodes)
+
+	divided := dividesNow || dividedEarlier || neverJoined
 	if !divided || i.Cause != incident.Cut || where.Link != incident.AllLinks || len(where.Across) == 0 {
 		return fault, false
 	}
 
 	lost := where.Nodes
 	if slices.Contains(checker.IDsOf(lost), f.Local.ID) {
-		if where.Kind == incident.TargetSwitch || where.Kind == incident.TargetCluster || len(lost) == 1 && len(where.Across) > 1 {
+		if where.Kind == incident.TargetSwitch || where.Kind == incident.TargetCluster || (len(lost) == 1 && len(where.Across) > 1) {
+			// This node is among the affected ones, and the pattern points to a switch or to its own network. pathFault can name that.
 			return fault, false
 		}
 		lost = nil
@@ -264,7 +276,8 @@ func nodeFault(f *facts.Facts, i *checker.Incident) incident.Fault {
 		return faultOf(where, "Corosync was not running on %s", "Corosync was not running on %s", name)
 	case cause == incident.Watchdog:
 		return faultOf(where, "%s did not renew its watchdog", "%s did not renew its watchdog", name)
-	case name == "" && i.Result.Fate != "": // Nodes have left cleanly.
+	case name == "" && i.Result.Fate != "":
+		// The missing nodes have left cleanly, so there is no fault to name.
 		return faultOf(incident.Target{}, "too few votes remain", "too few votes remained")
 	case name == "":
 		return faultOf(incident.Target{}, "the ring had a fault"+unexplained, "the ring had a fault"+unexplained)
@@ -273,17 +286,17 @@ func nodeFault(f *facts.Facts, i *checker.Incident) incident.Fault {
 	return faultOf(where, "the ring has lost %s"+unexplained, "the ring lost %s"+unexplained, name)
 }
 
-// outcomeAcross returns the outcome of the present cut across the incident's place. It is empty if there is none, or if a newer incident has cut the
-// last link.
-func (tell Describer) outcomeAcross(i *checker.Incident) format.Text {
-	newer := slices.ContainsFunc(tell.Open, func(o checker.Incident) bool {
+// outcomeAcross returns the outcome of the present network partition if the incident lies between its sides. It is empty otherwise,
+// and also if a newer incident has taken the last link down, so that only one incident reports the outcome.
+func (desc Describer) outcomeAcross(i *checker.Incident) format.Text {
+	newer := slices.ContainsFunc(desc.Open, func(o checker.Incident) bool {
 		return o.Began().After(i.Began()) && (i.Place.Inside || slices.Equal(o.Place.Side, i.Place.Side))
 	})
 	if newer || len(i.Place.Side) == 0 {
 		return format.Text{}
 	}
-	if Divides(tell.Facts, i) {
-		return tell.Split.Text
+	if Divides(desc.Facts, i) {
+		return desc.Split.Text
 	}
 	return format.Text{}
 }
@@ -291,7 +304,7 @@ func (tell Describer) outcomeAcross(i *checker.Incident) format.Text {
 // Divides reports whether the incident lies between this node and another side, or between members that cannot agree on a ring.
 func Divides(f *facts.Facts, i *checker.Incident) bool { return i.Divides(f.Now, f.Division) }
 
-// cutAcross reports whether probes show a cut between this node and the other side of an incident.
+// cutAcross reports whether probes show that this node cannot reach the other side of an incident.
 func cutAcross(f *facts.Facts, i *checker.Incident) bool {
 	return slices.ContainsFunc(f.Peers, func(p *facts.Peer) bool { return p.Out && f.CutOff(p) && i.Place.Separates(p.Node.ID, f.Local.ID) })
 }
@@ -310,8 +323,8 @@ func noteStall(f *facts.Facts, i *checker.Incident) {
 	}
 }
 
-// removedAccount describes an incident whose place has left corosync.conf. It keeps the last words for the fault, which
-// still have the names.
+// removedAccount describes an incident whose node or link has been removed from corosync.conf. It keeps the last text of the fault,
+// which still has the names.
 func removedAccount(f *facts.Facts, i *checker.Incident) account {
 	a := account{Fault: i.Fault, reason: i.Reason}
 	a.Fault.Text = a.Fault.Past
@@ -325,7 +338,7 @@ func removedAccount(f *facts.Facts, i *checker.Incident) account {
 		a.add(incident.EffectOther, format.Textf("link %d was removed from the cluster", i.Place.Link))
 	}
 
-	// The incident has opened in the Step of the removal, so its fault has never been put into words.
+	// The incident opened in the same Step as the removal, so its fault was never described.
 	if a.Fault.Past.IsZero() {
 		a.Fault = faultOf(where, "the configuration changed", "the configuration changed")
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file keeps the incident of a fault open while that fault is not measured, and says so in its text.
+// This file keeps an incident open while its paths cannot be measured, as when an agent has stopped, and says so in its text.
+// Otherwise the missing symptoms would look like a repair.
 
 // withLastSeen adds a symptom for each path whose last measurement had a fault, unless the path has a symptom of its own now.
 func withLastSeen(f *facts.Facts, open incident.Open, present []incident.Symptom) []incident.Symptom {
@@ -19,14 +20,14 @@ func withLastSeen(f *facts.Facts, open incident.Open, present []incident.Symptom
 		l := &f.LastSeen[k]
 
 		// After a partition, its incident reports the older fault until that has been measured again: see LossOutlastsCut.
-		if !l.Outdated() || !l.Unmeasured && l.HadPartition(open) {
+		if !l.Outdated() || (!l.Unmeasured && l.HadPartition(open)) {
 			continue
 		}
 
 		if shown == nil {
 			shown = map[incident.Path]bool{}
 			for _, x := range present {
-				shown[x.Path] = shown[x.Path] || x.Severity >= checker.Warning && x.Cause != incident.Knet
+				shown[x.Path] = shown[x.Path] || (x.Severity >= checker.Warning && x.Cause != incident.Knet)
 			}
 		}
 		for _, p := range l.Paths {

@@ -8,24 +8,28 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file has the words for round trips that are unusual for their paths.
+// This file describes latency or jitter that is well above the baseline of its paths.
 
-// aboutRise reports whether unusual round trips are what an incident has to tell. That holds while they cost nothing, and
-// for a delay that has built up without a sign of a load. Its words then stay the same whether or not a queue stands.
-func aboutRise(i *checker.Incident) bool {
+// isLatencyRise reports whether an incident is best described by comparing its latency with the baseline. This applies while the
+// latency has had no impact, and if it has built up gradually without evidence of traffic. The text then stays the same whether or not
+// a queue is detected.
+func isLatencyRise(i *checker.Incident) bool {
 	rise := i.LastRise()
-	if rise == nil || i.Silent && i.Verdict.Kind == policy.Cut {
+	if rise == nil || (i.Silent && i.Verdict.Kind == policy.Cut) {
 		return false
 	}
 
 	loaded := i.Queue.AtPort() || i.Queue.Task != ""
 	builtUp := i.Cause == incident.Delay && i.Probes.Lost == 0 && rise.Gradual() && !loaded
-	costsNothing := i.Verdict.Level <= policy.Unusual && i.TokenLosses == 0 && !i.Alarmed()
+	noImpact := i.Verdict.Level <= policy.Unusual && i.TokenLosses == 0 && !i.Alarmed()
 
-	return builtUp || costsNothing && (i.Unusual != nil || i.Queue.Longest == 0 && (i.Line == nil || i.LineWasRise()))
+	noOtherFault := i.Queue.Longest == 0 && (i.Line == nil || i.LineWasRise())
+
+	return builtUp || (noImpact && (i.Unusual != nil || noOtherFault))
 }
 
-// riseFault describes paths by their unusual round trips, and by their loss if that is well counted.
+// riseFault describes paths by their latency and its baseline, and by their packet loss if enough packets were lost for a reliable
+// figure.
 func riseFault(rise *policy.Rise, loss period.Count, where incident.Target) incident.Fault {
 	name, figures := checker.PathsText(where), checker.RiseText(*rise)
 
@@ -45,15 +49,16 @@ func riseFault(rise *policy.Rise, loss period.Count, where incident.Target) inci
 		Text:  format.Textf("%s %s: round-trip time %s", name, present, figures),
 		Past:  format.Textf("%s %s, and its round-trip time is %s again", name, past, checker.UsualText(*rise)),
 	}
-	if rise.Lasting { // It does not end, but becomes the usual.
+	if rise.Lasting {
+		// The incident ends because the latency has become the new baseline, so the closing text must not claim a recovery.
 		fault.Past = format.Textf("%s still %s, which now counts as normal: round-trip time %s", name, present, figures)
 	}
 
 	return fault
 }
 
-// courseOf says whether round trips grow.
-func courseOf(rise *policy.Rise) string {
+// trendOf says whether the round-trip time is still rising.
+func trendOf(rise *policy.Rise) string {
 	switch {
 	case !rise.Growing:
 		return "is stable"
@@ -64,7 +69,7 @@ func courseOf(rise *policy.Rise) string {
 	return "may still rise"
 }
 
-// RiseRisk says what follows from an incident whose round trips grow.
+// RiseRisk describes the risk from an incident with rising latency.
 func RiseRisk(i *checker.Incident) format.Text {
 	if i.TokenLosses > 0 {
 		return format.TextOf("the fault has caused a token timeout")
@@ -73,9 +78,9 @@ func RiseRisk(i *checker.Incident) format.Text {
 	return format.TextOf("if the fault gets worse, it can cause a token timeout")
 }
 
-// addRise adds unusual round trips to an incident that is about something else.
+// addRise adds the raised latency to an incident that is about another fault.
 func addRise(a *account, i *checker.Incident) {
-	if i.StaysUnusual() && !aboutRise(i) && i.Queue.Longest == 0 {
-		a.add(incident.EffectSecondFault, format.Textf("its round-trip time is %s, and %s", checker.RiseText(*i.Unusual), courseOf(i.Unusual)))
+	if i.StaysUnusual() && !isLatencyRise(i) && i.Queue.Longest == 0 {
+		a.add(incident.EffectSecondFault, format.Textf("its round-trip time is %s, and %s", checker.RiseText(*i.Unusual), trendOf(i.Unusual)))
 	}
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// This file joins the outage, which follows the facts, with the incidents that explain it.
+// An outage lasts from the moment the cluster is in danger until its guests are running again. This file connects it to the incidents
+// that explain it. One incident, the entry, records the outage and its impact. The others are its parts, and send no notifications of
+// their own.
 
 // EntryKey returns the key of the incident that an outage keeps critical in this Step, or "".
 func EntryKey(f *facts.Facts, prev *outage.Outage) string {
@@ -26,7 +28,7 @@ func EntryKey(f *facts.Facts, prev *outage.Outage) string {
 	return ""
 }
 
-// StepOutage returns the next Outage and the alarms of the cluster. It stores the toll in the entry, and marks the parts.
+// StepOutage returns the next Outage and the alarms of the cluster. It stores the impact in the entry, and marks the parts.
 func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open incident.Open, passed time.Duration) (outage.Outage, policy.Alarms) {
 	cause := causeOfDanger(f, open)
 
@@ -34,8 +36,10 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	if o.Open() {
 		entry = open.WithKey(o.Key)
 	}
-	if cause != nil && (entry == nil || entry != cause && o.Superseded(f.Now, &f.Danger.Danger)) {
+	if cause != nil && (entry == nil || (entry != cause && o.Superseded(f.Now, &f.Danger.Danger))) {
 		if !o.Open() || entry != nil {
+			// Either there was no outage, or a new threat has superseded it. An open outage that has only lost its entry continues
+			// under the new one.
 			o = outage.Begin(f.Now, &f.Danger.Danger)
 		}
 		entry = cause
@@ -44,7 +48,8 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	entry = open.CorrectEntry(f.Now, entry)
 
 	storeResets(f, open, entry)
-	if entry == nil || !o.Lasts() && entry.Severity < checker.Critical && cause == nil {
+	if entry == nil || (!o.Lasts() && entry.Severity < checker.Critical && cause == nil) {
+		// No incident is left to record the outage, or the danger has passed and the entry is no longer critical.
 		if o.Open() {
 			o = o.End(f.Now)
 		}
@@ -70,7 +75,8 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	return o, alarms
 }
 
-// causeOfDanger returns the incident that explains the newest threat, or nil. A bad line explains all that happens on it.
+// causeOfDanger returns the incident that explains the newest threat, or nil. A degraded link that keeps the ring re-forming takes
+// precedence, because the other incidents on it are only its effects.
 func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident) {
 	if len(f.Danger.Threats) == 0 {
 		return nil
@@ -106,12 +112,13 @@ func hostsStall(open []checker.Incident) bool {
 	return slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Cause == incident.Stall && i.Severity >= checker.Warning })
 }
 
-// staysUrgent reports whether an incident is loss or a queue on the last link that still costs tokens all the time.
+// staysUrgent reports whether an incident is packet loss or congestion on the only working link, and still causes frequent token
+// timeouts.
 func staysUrgent(f *facts.Facts, i *checker.Incident) bool {
 	return i.Cause.IsLossOrDelay() && i.Verdict.ActiveLevel == policy.Urgent && f.FaultyLastLink
 }
 
-// storeResets stores each countdown in the entry that has it, and a new one in that of the present outage, which may be nil.
+// storeResets stores each watchdog countdown in the incident that already holds it. A new countdown goes to entry, which may be nil.
 func storeResets(f *facts.Facts, open incident.Open, entry *checker.Incident) {
 	for k := range f.Resets {
 		r := &f.Resets[k].Reset
@@ -121,7 +128,8 @@ func storeResets(f *facts.Facts, open incident.Open, entry *checker.Incident) {
 		case holder != nil:
 		case r.Running() && open.Explaining(r.Node) != nil:
 			holder = entry
-		case r.Fenced(): // Only the node itself has told of it.
+		case r.Fenced():
+			// This agent has not seen the countdown, and learns of the fencing from the node itself after its reboot.
 			holder = open.Alarmed(r.At)
 		}
 		if holder != nil {
@@ -130,16 +138,17 @@ func storeResets(f *facts.Facts, open incident.Open, entry *checker.Incident) {
 	}
 }
 
-// markParts notes the incidents that explain an outage: its entry, and those of the ring that it has made critical.
+// markParts marks the incidents that are parts of an outage: those that endanger the cluster, those that became critical with the
+// outage, and a dead backup link beside the bad one. Unmarked, each would page separately.
 func markParts(f *facts.Facts, o *outage.Outage, open incident.Open) {
 	fresh := o.Phase != outage.PhaseRecovered && f.Within(cmp.Or(o.At, o.Since), policy.Calm)
 
 	for k := range open {
 		i := &open[k]
 
-		critical := i.Severity == checker.Critical && (fresh || i.Warned.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since))
-		deadSpare := i.Silent && slices.ContainsFunc(f.Writes.Last, func(p incident.Path) bool { return i.Place.Separates(p.A, p.B) })
-		explains := i.Endangers(f.Now) || critical || deadSpare || i.HasKey(f.Unrest.Line) && len(f.Danger.Threats) > 0
+		critical := i.Severity == checker.Critical && (fresh || (i.Warned.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since)))
+		deadBackup := i.Silent && slices.ContainsFunc(f.Writes.Last, func(p incident.Path) bool { return i.Place.Separates(p.A, p.B) })
+		explains := i.Endangers(f.Now) || critical || deadBackup || (i.HasKey(f.Unrest.Line) && len(f.Danger.Threats) > 0)
 
 		if explains && i.Key != o.Key && !i.Alarm.Raised() && open.WithKey(i.PartOf) == nil {
 			i.PartOf = o.Key
@@ -158,17 +167,19 @@ func noteMember(o *outage.Outage, i *checker.Incident, open incident.Open) {
 	}
 }
 
-// releasePart makes a part a fault of its own if it goes on after its outage.
+// releasePart makes a part of an outage a separate incident again if its fault continues after the outage. Otherwise nobody would be
+// notified of that fault.
 func releasePart(f *facts.Facts, o *outage.Outage, i *checker.Incident, open incident.Open) {
 	entry := open.WithKey(i.PartOf)
-	over := entry == nil || !o.Open() && entry.Severity < checker.Critical
+	over := entry == nil || (!o.Open() && entry.Severity < checker.Critical)
 
 	if i.PartOf != "" && over && facts.FaultLasts(f, i) && !i.Traits().Condition {
 		i.PartOf = ""
 	}
 }
 
-// FinishOutage adds the conditions of a Report that belong to an open outage, and chooses the incident that shows its news.
+// FinishOutage adds the conditions of a Report that belong to an open outage, and chooses the incident whose text its next
+// notification uses.
 func FinishOutage(o outage.Outage, r *checker.Report) outage.Outage {
 	if !o.Open() {
 		return o
@@ -180,15 +191,15 @@ func FinishOutage(o outage.Outage, r *checker.Report) outage.Outage {
 	}
 
 	o.About = o.Key
-	if i := shows(&o, r); i != nil && slices.Contains(o.Keys, i.Key) && !endedCondition(i) {
+	if i := incidentForPhase(&o, r); i != nil && slices.Contains(o.Keys, i.Key) && !endedCondition(i) {
 		o.About = i.Key
 	}
 
 	return o
 }
 
-// shows returns the incident whose words tell the news of an outage best, or nil if those of its entry do.
-func shows(o *outage.Outage, r *checker.Report) *checker.Incident {
+// incidentForPhase returns the incident that best describes the present phase of an outage, or nil if the entry does.
+func incidentForPhase(o *outage.Outage, r *checker.Report) *checker.Incident {
 	open := incident.Open(r.Incidents)
 
 	switch o.Phase {
@@ -208,7 +219,7 @@ func shows(o *outage.Outage, r *checker.Report) *checker.Incident {
 	return nil
 }
 
-// endedCondition reports whether an incident is a condition that no longer holds. It keeps its last words for a while.
+// endedCondition reports whether an incident is a condition that no longer holds. Such an incident keeps its last text for a while.
 func endedCondition(i *checker.Incident) bool {
 	return i.Traits().Condition && !incident.Pressing(i.Instruction)
 }

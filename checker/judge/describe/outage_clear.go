@@ -9,11 +9,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// allClear says that the danger of an outage is over, and who has quorum. It is empty if it is not, or if the line of its entry
-// is likely to bring it back.
-func allClear(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
+// recoveryClauses says that the danger of an outage is over, and which nodes have quorum. It is empty while the danger lasts, or while
+// a degraded link is likely to bring it back.
+func recoveryClauses(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
 	a := &entry.Alarm
-	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || staysUrgent(f, entry) && !o.ToldLastLink() {
+	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || (staysUrgent(f, entry) && !o.ToldLastLink()) {
 		return nil
 	}
 

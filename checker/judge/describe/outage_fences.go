@@ -13,10 +13,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file words the fences of an outage.
+// This file describes the fencing in an outage.
 
-// withoutFenced leaves out the silence of the nodes that a bad line has fenced, and of those that a cut has fenced on this
-// side. That silence is only an effect of the same fault.
+// withoutFenced removes the symptoms that only show that a fenced node is rebooting. This applies to nodes that were fenced because of
+// a degraded link, and to those on this side of a network partition. Their symptoms would otherwise open a second incident for the
+// same fault.
 func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
 	symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool { return x.Cause <= incident.Cut && f.Reboots(x.Path) })
 
@@ -73,6 +74,7 @@ func fenceClause(f *facts.Facts, fences []outage.Reset) format.Text {
 	who := facts.GroupOf(f, nodes)
 	fenced := checker.Statement{Who: who.Subject(), Verb: checker.IsFenced, Hedge: checker.ProbablyIf(!certain)}
 	if !observed && !certain {
+		// The countdown was only inferred, and a node that had lost power would look the same.
 		return format.Textf("%s %s, unless %s off", fenced, when, who.Verb("it was", "they were"))
 	}
 

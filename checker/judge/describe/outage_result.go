@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file records what a cut has come to, and what it has cost.
+// This file records the result of a network partition, and its impact: which nodes had no quorum, for how long, and which were fenced.
 
 const (
 	// longestStep is the longest time between two Steps that counts as observed.
@@ -27,7 +27,7 @@ const (
 	negligible = 3 * time.Second
 )
 
-// storeResults adds this Step to the result of the outage that the present cut, or the missing nodes, belong to.
+// storeResults adds this Step to the result of the outage that the present network partition or the missing nodes belong to.
 func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, passed time.Duration) {
 	entryOf := func(i *checker.Incident) *checker.Incident {
 		if i.Alarm.Raised() {
@@ -36,14 +36,15 @@ func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, p
 		return cmp.Or(open.WithKey(i.PartOf), entry)
 	}
 
-	if passed < 0 || passed > longestStep { // Incident.Unmeasured has such a time.
+	if passed < 0 || passed > longestStep {
+		// The agent did not run, or the clock was set. Such a time is not observed, and Incident.Unmeasured records it instead.
 		passed = 0
 	}
 
 	counting, dividing := entry, DividingIncident(f, open)
 	if dividing != nil {
 		counting = entryOf(dividing)
-		followResult(f, counting, open, passed)
+		updateResult(f, counting, open, passed)
 	}
 	if counting.Alarm.Lasts() && quorumIsUncounted(f, dividing != nil) {
 		counting.Result.Unobserved += checker.Seconds(passed)
@@ -55,7 +56,7 @@ func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, p
 	}
 }
 
-// quorumIsUncounted reports whether nodes may be without quorum in this Step, although followResult does not count that.
+// quorumIsUncounted reports whether nodes may be without quorum in this Step, although updateResult does not count that.
 // explained says that an incident divides the cluster.
 func quorumIsUncounted(f *facts.Facts, explained bool) bool {
 	switch {
@@ -63,7 +64,8 @@ func quorumIsUncounted(f *facts.Facts, explained bool) bool {
 		return true
 	case !explained:
 		return f.Ring.Unsettled || f.Danger.Has(outage.Lost) || f.Danger.Has(outage.NoQuorum)
-	case !f.Split.Happened: // The first cut has not changed the membership yet, or a second one is about to.
+	case !f.Split.Happened:
+		// The partition has not changed the membership yet. Nodes can still be without quorum from an earlier partition.
 		return f.Ring.Unsettled || len(facts.NonMembers(f)) > 0
 	}
 
@@ -86,8 +88,8 @@ func noteSideResult(f *facts.Facts, i *checker.Incident, open []checker.Incident
 	}
 }
 
-// followResult adds this Step to the result in an entry.
-func followResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, passed time.Duration) {
+// updateResult adds this Step to the result in an entry.
+func updateResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, passed time.Duration) {
 	result, r := facts.ResultOfCut(f), &i.Result
 	if result == "" {
 		return
@@ -131,8 +133,8 @@ func countStopped(o *checker.Outcome, r *outage.Result, passed time.Duration) {
 	}
 }
 
-// noteOtherSide looks at the nodes that return to a side with forced quorum. Those that have seen the cut begin were
-// running, so they had quorum, too, if their votes suffice and they were not known to be divided themselves.
+// noteOtherSide detects a split brain after a forced quorum, from the nodes that return. Nodes that saw the partition begin were
+// running. They also had quorum if their votes suffice and they are not known to have been partitioned from each other.
 func noteOtherSide(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
 	r := &i.Result
 	if r.ForcedFor == 0 || r.BothSides {
@@ -141,7 +143,8 @@ func noteOtherSide(f *facts.Facts, i *checker.Incident, open []checker.Incident)
 
 	var ran []uint32
 	for _, v := range f.Views {
-		// A node that was off has the incident from this one, and a node without Corosync had no vote.
+		// A node that was off has only copied the incident from this node, and a node without Corosync had no vote. Counting them
+		// would report a split brain that did not happen.
 		if p := f.Peer(v.Node); p == nil || p.State.AgentRestarted.After(i.Since) || p.State.StoppedAt.After(i.Since) {
 			continue
 		}
@@ -161,8 +164,8 @@ func noteOtherSide(f *facts.Facts, i *checker.Incident, open []checker.Incident)
 	r.BothSides = len(ran) > 0 && facts.QuorateAsConfigured(f, ran, true)
 }
 
-// costOf words what an incident has cost. It is empty if the cluster was never divided.
-func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
+// impactClauses describes the impact of an incident. It is empty if the cluster was never partitioned.
+func impactClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	r := &i.Result
 	forced, stopped := countedTime(i, r.ForcedFor), countedTime(i, r.StoppedFor)
 
@@ -174,7 +177,8 @@ func costOf(f *facts.Facts, i *checker.Incident) []format.Text {
 		first = format.Textf("both sides had quorum: check whether any guest ran twice")
 	case r.ForcedFor > 0:
 		first = format.Textf("quorum was forced for %s: if the other side was running, guests may have run twice", forced)
-	case len(r.Stopped) == 0, i.Cause.IsLocal(): // The fault of a node itself says more than its missing quorum.
+	case len(r.Stopped) == 0, i.Cause.IsLocal():
+		// For a fault of a node itself, the description of that fault is more useful than the time without quorum.
 		return nil
 	case wereOff(i):
 		return []format.Text{format.Textf("%s %s down for %s", who, who.Verb("was", "were"), stopped)}
@@ -198,7 +202,7 @@ func countedTime(i *checker.Incident, counted checker.Seconds) string {
 	return format.Rough(max(time.Second, counted.Duration()))
 }
 
-// wereOff reports whether all nodes that an incident has stopped went down by themselves, before their watchdogs ran out.
+// wereOff reports whether all nodes that lost quorum in an incident went down for another reason, before their watchdogs expired.
 func wereOff(i *checker.Incident) bool {
 	for _, r := range i.Resets {
 		if r.State != outage.ResetOff {
@@ -235,13 +239,15 @@ func resetCostOf(f *facts.Facts, i *checker.Incident) format.Text {
 	return format.Text{}
 }
 
-// mayBeFenced reports whether anything speaks against the statement that a node has not been fenced since a time: some
-// watchdog counts down, or the node was fenced, has started again, or is away and silent.
+// mayBeFenced reports whether it would be unsafe to claim that a node has not been fenced since a given time: a watchdog is counting
+// down, or the node was fenced, has rebooted, or is missing and unreachable.
 func mayBeFenced(f *facts.Facts, node uint32, since time.Time) bool {
-	against := func(r facts.ResetState) bool { return r.Running() || r.Node == node && r.Fenced() && r.At.After(since) }
+	against := func(r facts.ResetState) bool {
+		return r.Running() || (r.Node == node && r.Fenced() && r.At.After(since))
+	}
 
 	w := facts.ResetWitness(f, &facts.ResetState{Reset: outage.Reset{Node: node, Name: f.NodeName(node)}})
 	away := !w.Speaks && f.Peer(node) != nil && f.Absent(node) && !f.Departed(node)
 
-	return slices.ContainsFunc(f.Resets, against) || w.Booted.After(since) || away && !facts.NeverSeen(f, f.Peer(node))
+	return slices.ContainsFunc(f.Resets, against) || w.Booted.After(since) || (away && !facts.NeverSeen(f, f.Peer(node)))
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// On Corosync's links, a node without power looks like one that is cut off. This file words silent nodes, of which some
-// may have shown on another network that they run.
+// On Corosync's links, a node without power looks the same as one that is cut off. This file describes unreachable nodes, using the
+// management network as evidence that some of them are still running.
 
-// byRunning divides nodes into those that are silent and known to run, and the others.
+// byRunning divides nodes into those that are unreachable but known to be running, and the others.
 func byRunning(f *facts.Facts, nodes []checker.NodeRef) (running, others []checker.NodeRef) {
 	for _, n := range nodes {
 		switch {
@@ -26,7 +26,7 @@ func byRunning(f *facts.Facts, nodes []checker.NodeRef) (running, others []check
 	return running, others
 }
 
-// AllRun reports whether there are nodes, and all of them are silent and known to run.
+// AllRun reports whether there are nodes, and all of them are unreachable but known to be running.
 func AllRun(f *facts.Facts, nodes []checker.NodeRef) bool {
 	running, others := byRunning(f, nodes)
 
@@ -46,7 +46,7 @@ func Absence(f *facts.Facts, lost checker.NodeGroup) format.Text {
 	return Silence(f, lost)
 }
 
-// Silence says whether silent nodes run.
+// Silence says whether unreachable nodes are known to be running.
 func Silence(f *facts.Facts, lost checker.NodeGroup) format.Text {
 	runs := func(g checker.NodeGroup) format.Text {
 		return format.Textf("%s %s cut off", g, g.Verb("is running, but is", "are running, but are"))

@@ -9,51 +9,60 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
-// The one thing to do follows from all present faults, and nothing changes it afterwards. Each function here returns a whole
-// step. They ask step_links.go which link may be touched, and onServices whether a disk comes first.
-// checker/instruction_text.go has the words.
+// This file chooses the recommended action (the "step") from all present faults. Each function returns a complete instruction, which
+// no later stage changes. step_links.go decides which link is safe to work on, and onServices whether a disk must be repaired first.
+// checker/instruction_text.go has the texts.
 
-// step returns the one thing to do about an incident on these paths, at this moment and on this node's side of it. The first
-// case that applies counts.
-func (tell Describer) step(i *checker.Incident, paths incident.Target) incident.Instruction {
-	f := tell.Facts
-	paths, cause := aim(f, i, paths)
+// step returns the recommended action for an incident on these paths, at this moment and for this node's side. The first case that
+// applies wins.
+func (desc Describer) step(i *checker.Incident, paths incident.Target) incident.Instruction {
+	f := desc.Facts
+	paths, cause := chooseTarget(f, i, paths)
 	lasts, divides := facts.FaultLasts(f, i), Divides(f, i)
 	returns := (facts.ExpectedBack(f, i) || i.Tolerated) && !divides
 
 	badPath, badLinkRemains := facts.BadLinkRemains(f)
 
-	switch own := OwnCountdown(f, i, tell.Open); {
-	case tell.keepsOff(i):
+	switch own := OwnCountdown(f, i, desc.Open); {
+	case desc.mustKeepOthersOff(i):
+		// Quorum is forced. The usual repair would bring the other nodes back, and guests could run twice.
 		return ForcedInstruction(f)
 	case own != nil:
-		return ResetInstruction(f, own, tell.Open)
-	case i.Cause.IsLocal() && (lasts || returns && i.Cause == incident.Stall):
+		// A node is about to be fenced because of its own fault, which no repair of the network would prevent.
+		return ResetInstruction(f, own, desc.Open)
+	case i.Cause.IsLocal() && (lasts || (returns && i.Cause == incident.Stall)):
 		return hostStep(f, i)
 	case LossOutlastsCut(f, i):
-		return tell.pathStep(i, paths, incident.Loss)
+		// Connectivity is back, but the paths still lose packets. The cases below would say that nothing needs repair.
+		return desc.pathStep(i, paths, incident.Loss)
 	case !lasts && (!returns || i.Cause.IsLocal()):
 		return incident.Instruction{Action: incident.ActionFindCause}
-	case returns && passingGaps(i): // Their step stays the same during a gap, and while the ring forms after it.
-		return tell.inTime(i, tell.pathStep(i, paths, cause))
+	case returns && briefInterruptions(i):
+		// Keep the same action during each interruption and while the ring re-forms after it. Otherwise it would alternate with
+		// "wait".
+		return desc.inTime(i, desc.pathStep(i, paths, cause))
 	case f.Danger.Repaired:
+		// The network works again, and Corosync needs a moment to form a ring. Any intervention now could only delay that.
 		return incident.Instruction{Action: incident.ActionAwaitRing}
-	case i == DepartureIncident(f, tell.Open):
-		return tell.inTime(i, bringBack(f, facts.NonMembers(f), false))
-	case badLinkRemains && (repaired(f, i) || facts.CutEnded(f, i)): // The lost nodes answer again, but only because they have booted.
-		return workOn(f, pathActions[incident.Loss], pathTarget(f, badPath), tell.Open)
+	case i == DepartureIncident(f, desc.Open):
+		// Members are missing because their Corosync has stopped, so the paths need no repair.
+		return desc.inTime(i, bringBack(f, facts.NonMembers(f), false))
+	case badLinkRemains && (repaired(f, i) || facts.CutEnded(f, i)):
+		// The fenced nodes answer again only because they have rebooted. The link that got them fenced is still unreliable, and could
+		// do so again.
+		return workOn(f, pathActions[incident.Loss], pathTarget(f, badPath), desc.Open)
 	case lasts && repaired(f, i), divides && facts.CutEnded(f, i):
 		return afterRepair(f)
 	case divides:
-		return tell.inTime(i, tell.splitStep(i, paths))
+		return desc.inTime(i, desc.splitStep(i, paths))
 	case facts.CutEnded(f, i) && !returns:
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	}
 
-	return tell.inTime(i, tell.pathStep(i, paths, cause))
+	return desc.inTime(i, desc.pathStep(i, paths, cause))
 }
 
-// WithoutIncident returns the step for a fault that has no incident yet, or never gets one.
+// WithoutIncident returns the recommended action for a fault that has no incident yet, or never gets one.
 func WithoutIncident(f *facts.Facts) incident.Instruction {
 	if faults := deviceFaults(f); len(faults) > 0 {
 		return deviceInstruction(f, faults[0].problem, deviceTarget(f, faults[0].nodes))
@@ -62,7 +71,8 @@ func WithoutIncident(f *facts.Facts) incident.Instruction {
 	switch absent := facts.NonMembers(f); {
 	case len(absent) > 0 && facts.FencesOf(f, absent) != nil:
 		return bringBack(f, absent, false)
-	case f.Split != nil || len(f.Damage) > 0: // Its incident opens in a moment.
+	case f.Split != nil || len(f.Damage) > 0:
+		// The incident opens in a moment and will have a specific action. Until then, advise no change.
 	case !f.Danger.Settled:
 		return readLogs(f)
 	case len(absent) > 0:
@@ -72,17 +82,17 @@ func WithoutIncident(f *facts.Facts) incident.Instruction {
 	return incident.Instruction{Action: incident.ActionWatch}
 }
 
-// inTime returns a step with the fences that it prevents, and the time that is left for it.
-func (tell Describer) inTime(i *checker.Incident, in incident.Instruction) incident.Instruction {
-	in.Saves, in.Deadline = avoidableResets(tell.Facts, i, tell.Open)
-	in.Deadline = triedDeadline(tell.Facts, in)
+// inTime adds to an instruction the nodes that it saves from fencing, and the time that is left for it.
+func (desc Describer) inTime(i *checker.Incident, in incident.Instruction) incident.Instruction {
+	in.Saves, in.Deadline = avoidableResets(desc.Facts, i, desc.Open)
+	in.Deadline = achievableDeadline(desc.Facts, in)
 
 	return in
 }
 
-// keepsOff reports whether quorum is forced, and the repair of an incident would bring the other nodes back.
-func (tell Describer) keepsOff(i *checker.Incident) bool {
-	f := tell.Facts
+// mustKeepOthersOff reports whether quorum is forced, and the repair of an incident would bring the other nodes back.
+func (desc Describer) mustKeepOthersOff(i *checker.Incident) bool {
+	f := desc.Facts
 	if !facts.ForcedQuorum(f) || !facts.FaultLasts(f, i) {
 		return false
 	}
@@ -91,7 +101,7 @@ func (tell Describer) keepsOff(i *checker.Incident) bool {
 		return i.Place.Separates(n.ID, f.Local.ID) || slices.Contains(i.Lost, n.ID)
 	}
 
-	return Divides(f, i) || i == DepartureIncident(f, tell.Open) || slices.ContainsFunc(facts.NonMembers(f), outside)
+	return Divides(f, i) || i == DepartureIncident(f, desc.Open) || slices.ContainsFunc(facts.NonMembers(f), outside)
 }
 
 // Completed adds to any instruction what must not be done meanwhile, and this node's port of the link to repair.
@@ -117,7 +127,7 @@ func Completed(f *facts.Facts, in incident.Instruction) incident.Instruction {
 	return in
 }
 
-// bringBack returns the step for nodes whose votes are missing. cutOff says that their paths are known to be dead, too.
+// bringBack returns the action for nodes whose votes are missing. cutOff says that their paths are also known to be down.
 func bringBack(f *facts.Facts, nodes []checker.NodeRef, cutOff bool) incident.Instruction {
 	in := incident.Instruction{Action: incident.ActionBringBack, Target: checker.NodesTarget(nodes...), Reconnect: cutOff || cutOffToo(f, nodes)}
 	if AllRun(f, nodes) {
@@ -127,7 +137,7 @@ func bringBack(f *facts.Facts, nodes []checker.NodeRef, cutOff bool) incident.In
 	return in
 }
 
-// hostStep is the step for a fault of a node itself.
+// hostStep returns the action for a fault of a node itself.
 func hostStep(f *facts.Facts, i *checker.Incident) incident.Instruction {
 	in := incident.Instruction{Target: checker.NodesTarget(f.Refs(i.Place.Side)...)}
 
@@ -142,7 +152,8 @@ func hostStep(f *facts.Facts, i *checker.Incident) incident.Instruction {
 		if Revived(f, i) {
 			return incident.Instruction{Action: incident.ActionFindCause}
 		}
-		if cutOffToo(f, in.Target.Nodes) && !i.Place.Has(f.Local.ID) { // A restart alone would not bring it back.
+		if cutOffToo(f, in.Target.Nodes) && !i.Place.Has(f.Local.ID) {
+			// The node is also unreachable, so restarting its Corosync would not bring it back.
 			return bringBack(f, in.Target.Nodes, true)
 		}
 		return reviveInstruction(f, i.Place.Side)
@@ -155,6 +166,7 @@ func hostStep(f *facts.Facts, i *checker.Incident) incident.Instruction {
 func reviveInstruction(f *facts.Facts, nodes []uint32) incident.Instruction {
 	in := incident.Instruction{Action: incident.ActionReviveCorosync, Target: checker.NodesTarget(f.Refs(nodes)...), Command: checker.Systemctl("restart", "corosync")}
 	if !corosyncEnded(f, nodes) {
+		// Corosync may hang. A plain restart would then wait for it until the node is fenced, so kill it first.
 		in.Command, in.Then = checker.KillCorosync, in.Command
 	}
 
@@ -166,8 +178,8 @@ func corosyncEnded(f *facts.Facts, nodes []uint32) bool {
 	return slices.Equal(nodes, []uint32{f.Local.ID}) && f.In.Status.Daemon == corosync.DaemonStopped
 }
 
-// onServices returns the step for a command on the services of nodes. If one has a faulty disk, it is to repair that: a start
-// would block on a frozen disk, and fail again on a full one.
+// onServices replaces a systemctl command by the repair of the disk if a target node has a faulty system disk. The service would block
+// on a frozen disk, and fail again on a full one.
 func onServices(f *facts.Facts, in incident.Instruction) incident.Instruction {
 	if len(in.Command) == 0 || in.Command[0] != "systemctl" {
 		return in

@@ -11,37 +11,40 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// aim chooses the paths that an instruction is about, and the trouble that it must end there. The paths of an incident are
-// those that it has had so far. If a repair has left only others of its place broken, or has left them dead instead of
-// lossy, the damage decides.
-func aim(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.Target, checker.Cause) {
+// chooseTarget chooses the paths that an instruction names, and the cause that it must remove there. An incident keeps all paths that
+// it has had so far. After a partial repair, other paths may be the broken ones, or lossy paths may now be down. The present damage
+// then decides, or the instruction would point to paths that work.
+func chooseTarget(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.Target, checker.Cause) {
 	cause := i.Cause
 	if cause == incident.Knet && i.Verdict.Kind == policy.Flap && i.Verdict.ActiveLevel != policy.Urgent {
-		cause = incident.Loss // A filter would keep the link down.
+		// The link flaps. A firewall would keep it down, so look for packet loss instead.
+		cause = incident.Loss
 	}
 	if silentAfterDelay(i) {
 		cause = incident.Cut
 	}
-	if cause != incident.Cut && cause != incident.Loss && !Divides(f, i) || justBegan(f, i) || repairUnderWay(f) {
+	if (cause != incident.Cut && cause != incident.Loss && !Divides(f, i)) || justBegan(f, i) || repairUnderWay(f) {
+		// The present damage does not cover other causes, and is unreliable just after a fault or a repair, while bulletins are
+		// outdated.
 		return paths, cause
 	}
 
-	// A node that nobody hears may be off, and has an incident of its own.
+	// A node that nobody reaches may be off, and has its own incident.
 	heard := func(node uint32) bool { return !f.Departed(node) && !allSilent(f, f.Refs([]uint32{node})) }
 	left := f.Damage.Where(func(p incident.Path) bool { return i.Place.Concerns(p) && heard(p.A) && heard(p.B) })
 
 	onlyLoss := cause == incident.Loss && !Divides(f, i)
-	curable := func(t incident.Target) bool {
+	repairable := func(t incident.Target) bool {
 		return len(f.Damage.Where(func(p incident.Path) bool { return covers(t, p) && !(onlyLoss && f.Damage[p] == facts.CarriesNothing) })) > 0
 	}
-	if len(left) == 0 || curable(paths) {
+	if len(left) == 0 || repairable(paths) {
 		return paths, cause
 	}
 
 	if stillNamed := left.Where(func(p incident.Path) bool { return covers(paths, p) }); len(stillNamed) == 0 {
 		paths = mostDamaged(f, left)
 	}
-	if !curable(paths) {
+	if !repairable(paths) {
 		cause = incident.Cut
 	}
 

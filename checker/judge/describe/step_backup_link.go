@@ -30,7 +30,8 @@ func useBackupLink(f *facts.Facts, where incident.Target) incident.Instruction {
 	}}
 }
 
-// oneEndOfEach returns few nodes that include an end of each path, ascending. Of equally good ones, it takes the preferred.
+// oneEndOfEach returns a small set of nodes that includes one end of each path, in ascending order, so that the command must run on
+// few nodes. Among equally good nodes, it takes the preferred ones.
 func oneEndOfEach(paths []incident.Path, preferred []uint32) (nodes []uint32) {
 	for paths = slices.Clone(paths); len(paths) > 0; {
 		score := map[uint32]int{}
@@ -62,7 +63,7 @@ func divertedPeers(f *facts.Facts, on []uint32, paths []incident.Path, backup in
 		harmed := func(node uint32) bool { return f.Damage[incident.PathOf(node, n.ID, backup)] != facts.NoKnownHarm }
 		needed := func(node uint32) bool { return slices.Contains(paths, incident.PathOf(node, n.ID, paths[0].Link)) }
 
-		if slices.ContainsFunc(on, needed) || !slices.Contains(on, n.ID) && !slices.ContainsFunc(on, harmed) {
+		if slices.ContainsFunc(on, needed) || (!slices.Contains(on, n.ID) && !slices.ContainsFunc(on, harmed)) {
 			peers = append(peers, n.ID)
 		}
 	}

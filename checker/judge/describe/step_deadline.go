@@ -11,11 +11,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 )
 
-// A deadline promises that an instruction prevents a reset. This file tries the instruction on the present damage, and
-// looks at the ring that would follow.
+// A deadline promises that following the instruction in time prevents fencing. To check that promise, this file simulates the
+// instruction on the present damage, and examines the ring that would result.
 
-// triedDeadline returns the deadline that an instruction can keep. It is zero if the nodes may be reset anyway.
-func triedDeadline(f *facts.Facts, in incident.Instruction) *checker.Seconds {
+// achievableDeadline returns the deadline within which an instruction prevents fencing. It is zero if the nodes may be fenced anyway.
+func achievableDeadline(f *facts.Facts, in incident.Instruction) *checker.Seconds {
 	if len(in.Saves) == 0 {
 		return in.Deadline
 	}
@@ -33,7 +33,7 @@ func triedDeadline(f *facts.Facts, in incident.Instruction) *checker.Seconds {
 		return &deadline
 	}
 
-	// The ring may have to form twice.
+	// Some packet loss remains, so the ring may have to form twice. Leave time for the second attempt.
 	for _, n := range f.HA.Nodes {
 		saved := slices.ContainsFunc(in.Saves, func(r checker.NodeRef) bool { return r.Name == n.Name })
 		if saved && n.Deadline != nil {
@@ -47,13 +47,13 @@ func triedDeadline(f *facts.Facts, in incident.Instruction) *checker.Seconds {
 // harmAfter returns the worst harm between two nodes of the ring that the saved nodes have after an instruction. It is
 // CarriesNothing, too, if that ring has too few votes.
 func harmAfter(f *facts.Facts, in incident.Instruction) (worst facts.Harm) {
-	left := f.Damage.Where(func(p incident.Path) bool { return !mends(f, in, p) })
+	left := f.Damage.Where(func(p incident.Path) bool { return !repairsPath(f, in, p) })
 	if len(left) == 0 {
 		return facts.NoKnownHarm
 	}
 
 	between := func(a, b uint32) facts.Harm {
-		unseen := allSilent(f, f.Refs([]uint32{a, b})) && !mends(f, in, incident.PathOf(a, b, incident.AllLinks))
+		unseen := allSilent(f, f.Refs([]uint32{a, b})) && !repairsPath(f, in, incident.PathOf(a, b, incident.AllLinks))
 		if unseen && !facts.LastConnected(f, a, b) {
 			return facts.CarriesNothing
 		}
@@ -61,7 +61,8 @@ func harmAfter(f *facts.Facts, in incident.Instruction) (worst facts.Harm) {
 	}
 
 	ring := facts.ConnectedNodes(in.Saves[0].ID, candidates(f, in), func(a, b uint32) bool { return between(a, b) != facts.CarriesNothing })
-	if f.Daemon.Quorate() && f.Split == nil && slices.Equal(ring, f.Daemon.Members) { // This ring works around its dead paths.
+	if f.Daemon.Quorate() && f.Split == nil && slices.Equal(ring, f.Daemon.Members) {
+		// The present ring already works in spite of its dead paths, so these must not cancel the deadline.
 		left = left.Where(func(p incident.Path) bool { return left.Between(f, p.A, p.B) != facts.CarriesNothing })
 	}
 
@@ -77,8 +78,8 @@ func harmAfter(f *facts.Facts, in incident.Instruction) (worst facts.Harm) {
 	return worst
 }
 
-// candidates returns the nodes that may take part in a ring after an instruction. One that has only just fallen silent may
-// hang on the same broken network, and so come back in part.
+// candidates returns the nodes that may take part in a ring after an instruction. That includes a node that has only just become
+// unreachable: it may depend on the same broken network, and come back with only some of its paths.
 func candidates(f *facts.Facts, in incident.Instruction) []uint32 {
 	const longGone = 2 * time.Minute
 
@@ -94,8 +95,8 @@ func candidates(f *facts.Facts, in incident.Instruction) []uint32 {
 	})
 }
 
-// deadlineOfVotes returns the earliest deadline of the nodes that reset before some others, if those have no quorum without
-// them. A later repair would give them quorum only for a moment. It is infinite if they need no such node.
+// deadlineOfVotes returns the earliest deadline of the nodes that will be fenced before the saved nodes, if the saved nodes need their
+// votes. A later repair would restore quorum only for a moment. The result is infinite if no such vote is needed.
 func deadlineOfVotes(f *facts.Facts, saved []checker.NodeRef) checker.Seconds {
 	deadline := checker.Seconds(math.MaxInt64)
 
@@ -121,8 +122,8 @@ func deadlineOfVotes(f *facts.Facts, saved []checker.NodeRef) checker.Seconds {
 	return earliest
 }
 
-// mends reports whether somebody who follows an instruction repairs a path.
-func mends(f *facts.Facts, in incident.Instruction, p incident.Path) bool {
+// repairsPath reports whether following an instruction repairs a path.
+func repairsPath(f *facts.Facts, in incident.Instruction, p incident.Path) bool {
 	switch in.Action {
 	case incident.ActionRestoreQuorum:
 		return true
@@ -151,8 +152,8 @@ func covers(t incident.Target, p incident.Path) bool {
 	return onLink && (t.Kind == incident.TargetCluster || leads(p.A, p.B) || leads(p.B, p.A))
 }
 
-// rivalMayGetVote reports whether an instruction offers the repair of the quorum device, and another side could use its
-// vote. The device gives that to the side that reaches it first.
+// rivalMayGetVote reports whether an instruction suggests repairing the path to the QDevice, although another side could also use its
+// vote. The QDevice votes for the side that reaches it first, so the repair may not save this side.
 func rivalMayGetVote(f *facts.Facts, in incident.Instruction) bool {
 	return in.Action == incident.ActionRepairOrDevice && f.Split != nil &&
 		slices.ContainsFunc(f.Split.Partitions[1:], func(p checker.Partition) bool { return p.Votes+f.Device.Votes >= p.Needed })

@@ -11,24 +11,26 @@ import (
 
 // These actions send somebody to the cables, ports or switches of their target's link.
 var (
-	endsCut     = []incident.Action{incident.ActionRepair, incident.ActionRepairOrDevice, incident.ActionStartOrRepair}
-	touchesLink = slices.Concat(endsCut, []incident.Action{
+	restoresPaths = []incident.Action{incident.ActionRepair, incident.ActionRepairOrDevice, incident.ActionStartOrRepair}
+	touchesLink   = slices.Concat(restoresPaths, []incident.Action{
 		incident.ActionStopLoss, incident.ActionRemoveFilter, incident.ActionAlignMTU, incident.ActionRemoveBondMember,
 	})
 )
 
-// workOn returns the step to work on some paths. It names the other links that are down there, and the silent nodes that run.
+// workOn returns the instruction to work on some paths. It names the other links that are down there, and the unreachable nodes that
+// are known to be running.
 func workOn(f *facts.Facts, action incident.Action, paths incident.Target, open []checker.Incident) incident.Instruction {
 	in := incident.Instruction{Action: action, Target: paths}
 	in.Down, in.DownSince = deadLinksAt(f, paths, open)
-	if slices.Contains(endsCut, action) {
+	if slices.Contains(restoresPaths, action) {
 		in.Running, _ = byRunning(f, slices.Concat(paths.Nodes, paths.Across))
 	}
 
 	return in
 }
 
-// otherLinksFirst returns the step to repair some dead links, because that of the paths is the last one there.
+// otherLinksFirst returns the instruction to repair the dead links first, because the link of the paths is the only one that still
+// works.
 func otherLinksFirst(f *facts.Facts, paths incident.Target, down []int, open []checker.Incident) incident.Instruction {
 	in := incident.Instruction{Action: incident.ActionRepairOtherLinks, Target: paths}
 	in.Down, in.DownSince = deadLinksOr(f, paths, down, open)
@@ -36,15 +38,18 @@ func otherLinksFirst(f *facts.Facts, paths incident.Target, down []int, open []c
 	return in
 }
 
-// deadLinkFirst returns the step for a dead link, if an action would touch the only link that carries packets on some paths. An
-// incident keeps its link for a while after that has returned, and may have all links although one is dead.
+// deadLinkFirst returns the instruction to repair a dead link, if the given action would touch the only working link on some paths and
+// so could partition the cluster. That can happen because an incident keeps its link for a while after the link has recovered, and may
+// cover all links although only one is down.
 func deadLinkFirst(f *facts.Facts, action incident.Action, paths incident.Target, open []checker.Incident) (in incident.Instruction, found bool) {
 	if len(f.In.Cluster.Links) < 2 || !slices.Contains(touchesLink, action) {
 		return in, false
 	}
 
-	at, ofCut := linksAt(f, paths), slices.Contains(endsCut, action)
-	if at.last == incident.AllLinks || at.dead[paths.Link] > 0 || at.cut && ofCut {
+	at, ofCut := linksAt(f, paths), slices.Contains(restoresPaths, action)
+	if at.last == incident.AllLinks || at.dead[paths.Link] > 0 || (at.cut && ofCut) {
+		// The action is safe: every pair has two working links, the target link is already down, or the action restores a pair that
+		// has no link left.
 		return in, false
 	}
 
@@ -88,12 +93,12 @@ func linksAt(f *facts.Facts, t incident.Target) targetLinks {
 	for _, g := range f.Grades {
 		if p := g.Path; covers(t, p) && !f.Departed(p.A) && !f.Departed(p.B) {
 			graded[facts.PairOf(p.A, p.B)] = true
-			down[p] = down[p] || g.Health == facts.LinkDown && !facts.LinkReturns(f, p.Link)
+			down[p] = down[p] || (g.Health == facts.LinkDown && !facts.LinkReturns(f, p.Link))
 		}
 	}
 
 	for p := range graded {
-		// Knet and the bulletins show a repair late. If they leave no link, only fresh silence counts.
+		// knet and the bulletins report a repair late. If they suggest that no link is left, trust only the recent probes.
 		dead, left := splitLinks(f, p, func(x incident.Path) bool { return down[x] || f.Damage[x] == facts.CarriesNothing })
 		if len(left) == 0 {
 			dead, left = splitLinks(f, p, func(x incident.Path) bool { return f.Damage[x] == facts.CarriesNothing })

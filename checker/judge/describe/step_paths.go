@@ -9,35 +9,40 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
-// pathStep is the step for a fault of paths that has not divided the cluster: what ends it, and then what makes it harmless.
-func (tell Describer) pathStep(i *checker.Incident, paths incident.Target, cause checker.Cause) incident.Instruction {
-	f := tell.Facts
+// pathStep returns the action for a fault of paths that has not partitioned the cluster: first the repair, and then any mitigation.
+func (desc Describer) pathStep(i *checker.Incident, paths incident.Target, cause checker.Cause) incident.Instruction {
+	f := desc.Facts
 	action, known := pathActions[cause]
 	tooBad := len(i.Among(f.Writes.TooBad)) > 0
 
 	switch lastIsBad := f.Danger.Has(outage.BadLink); {
 	case !known && lastIsBad, tooBad && f.Danger.HasBackup:
-		return BadLinkCondition(f, tell.Open).instruction
+		// Nodes may be fenced because of an unreliable link. That takes priority over a fault without a known cause, and moving to a
+		// backup link is faster than a repair.
+		return BadLinkCondition(f, desc.Open).instruction
 	case !known:
 		return readLogs(f)
 	case tooBad && lastIsBad:
-		return relieve(f, paths, i.Queue, nil, tell.Open)
-	case onLastLink(f, i, tell.Open) && !(cause == incident.Delay && i.Queue.Loaded()): // Stopping a load touches no cable.
-		return otherLinksFirst(f, paths, linksWhere(f, func(link int) bool { return link != i.Place.Link }), tell.Open)
+		return lastLinkInstruction(f, paths, i.Queue, nil, desc.Open)
+	case onLastLink(f, i, desc.Open) && !(cause == incident.Delay && i.Queue.Loaded()):
+		// Work on the only working link could partition the cluster, so the dead links come first. Stopping traffic is exempt, because
+		// it touches no cable.
+		return otherLinksFirst(f, paths, linksWhere(f, func(link int) bool { return link != i.Place.Link }), desc.Open)
 	}
-	if first, found := deadLinkFirst(f, action, paths, tell.Open); found {
+	if first, found := deadLinkFirst(f, action, paths, desc.Open); found {
 		return first
 	}
 
-	in := workOn(f, action, paths, tell.Open)
+	in := workOn(f, action, paths, desc.Open)
 	if action == incident.ActionLimitTraffic {
 		in.Queue = i.Queue
 	}
-	if tooBad || i.Place.Link != incident.AllLinks && cause == incident.Cut && otherLinks(f, i, tell.Open) <= 1 {
+	if tooBad || (i.Place.Link != incident.AllLinks && cause == incident.Cut && otherLinks(f, i, desc.Open) <= 1) {
 		in.Avoid = incident.AvoidOtherLinks
 	}
 
 	if mitigation := mitigationOf(f, i); mitigation != nil && !facts.ReloadHarms(f) {
+		// A node that misses a change of corosync.conf cannot rejoin, so offer the setting only while all nodes are members.
 		if in.Absent = facts.NonMembers(f); len(in.Absent) == 0 {
 			in.Cure = mitigation
 		}
@@ -51,7 +56,7 @@ func (tell Describer) pathStep(i *checker.Incident, paths incident.Target, cause
 	return in
 }
 
-// readLogs is the instruction if nothing explains what the ring has lost.
+// readLogs returns the instruction for when nothing explains the loss of the token or of members.
 func readLogs(f *facts.Facts) incident.Instruction {
 	return incident.Instruction{
 		Action:  incident.ActionReadLog,
@@ -74,7 +79,7 @@ func otherLinks(f *facts.Facts, i *checker.Incident, open []checker.Incident) (w
 	return working
 }
 
-// pathActions says what ends a fault of paths.
+// pathActions has the action that repairs each kind of fault of paths.
 var pathActions = map[checker.Cause]incident.Action{
 	incident.Cut:   incident.ActionRepair,
 	incident.Knet:  incident.ActionRemoveFilter,

@@ -9,16 +9,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 )
 
-// splitStep is the step for a fault that divides the cluster. Nodes that this side has lost may run and have quorum, so it
-// never asks to start or remove them, or to lower the expected votes.
-func (tell Describer) splitStep(i *checker.Incident, paths incident.Target) incident.Instruction {
-	f, here := tell.Facts, tell.Split.Partitions[0]
+// splitStep returns the action for a fault that partitions the cluster. The nodes that this side has lost may be running with quorum,
+// so it never advises removing them or lowering the expected votes.
+func (desc Describer) splitStep(i *checker.Incident, paths incident.Target) incident.Instruction {
+	f, here := desc.Facts, desc.Split.Partitions[0]
 	if i.Cause == incident.Unknown {
 		return incident.Instruction{Action: incident.ActionRepairLostLinks, Avoid: incident.AvoidCorosyncRestart}
 	}
 
-	in := tell.splitAction(i, paths)
-	if first, found := deadLinkFirst(f, in.Action, in.Target, tell.Open); found {
+	in := desc.splitAction(i, paths)
+	if first, found := deadLinkFirst(f, in.Action, in.Target, desc.Open); found {
 		return first
 	}
 
@@ -34,31 +34,35 @@ func (tell Describer) splitStep(i *checker.Incident, paths incident.Target) inci
 	return in
 }
 
-// splitAction returns what joins the sides again. No step asks for the power of a node that is known to run.
-func (tell Describer) splitAction(i *checker.Incident, paths incident.Target) (in incident.Instruction) {
-	f := tell.Facts
+// splitAction returns the action that reconnects the sides. It never asks to check the power of a node that is known to be running.
+func (desc Describer) splitAction(i *checker.Incident, paths incident.Target) (in incident.Instruction) {
+	f := desc.Facts
 	lost, silent := silentSide(f, i, paths)
 	running, _ := byRunning(f, slices.Concat(paths.Nodes, paths.Across))
 
 	var mayBeOff []checker.NodeRef
 	switch {
-	case i.Queue.Full() || i.Cause == incident.Knet && i.Evidence[incident.Cut] == 0: // Its cure is the same if its effect is worse.
-		in = workOn(f, pathActions[i.Cause], paths, tell.Open)
+	case i.Queue.Full() || (i.Cause == incident.Knet && i.Evidence[incident.Cut] == 0):
+		// Congestion or a firewall has caused the partition. The fix is the same as before the partition, and no cable needs repair.
+		in = workOn(f, pathActions[i.Cause], paths, desc.Open)
 		in.Queue = i.Queue
 	case !f.Split.Transitive:
-		in = workOn(f, incident.ActionRepair, paths, tell.Open)
+		in = workOn(f, incident.ActionRepair, paths, desc.Open)
 	case lacksDecidingVote(f):
-		in = workOn(f, incident.ActionRepairOrDevice, paths, tell.Open)
+		// Reaching the QDevice would also give this side quorum, so offer both repairs.
+		in = workOn(f, incident.ActionRepairOrDevice, paths, desc.Open)
 		in.Target.Address = f.Device.Host
 	case silent && len(running) == 0:
-		in = workOn(f, incident.ActionStartOrRepair, lost, tell.Open)
+		// A power failure would look the same, so check the power first.
+		in = workOn(f, incident.ActionStartOrRepair, lost, desc.Open)
 		in.Fenced = facts.FencesOf(f, lost.Nodes) != nil
-	case silent: // One node that runs shows that the paths need repair.
-		in, mayBeOff = workOn(f, incident.ActionRepair, lost, tell.Open), lost.Nodes
+	case silent:
+		// One of the lost nodes is running, which proves that the paths need repair. The others may still be off.
+		in, mayBeOff = workOn(f, incident.ActionRepair, lost, desc.Open), lost.Nodes
 	case aloneWithoutSites(f, i, paths):
-		in, mayBeOff = workOn(f, incident.ActionRepair, paths, tell.Open), paths.Across
+		in, mayBeOff = workOn(f, incident.ActionRepair, paths, desc.Open), paths.Across
 	default:
-		in = workOn(f, incident.ActionRepair, paths, tell.Open)
+		in = workOn(f, incident.ActionRepair, paths, desc.Open)
 	}
 	_, in.MayBeOff = byRunning(f, mayBeOff)
 	in.MayBeSwitch = in.Action == incident.ActionRepair && len(paths.Nodes) == 1 && slices.ContainsFunc(f.Split.Partitions, isUnheard)
@@ -66,7 +70,7 @@ func (tell Describer) splitAction(i *checker.Incident, paths incident.Target) (i
 	return in
 }
 
-// isUnheard reports whether the quorum of other nodes is unknown because this node hears none of them.
+// isUnheard reports whether the quorum of other nodes is unknown because this node reaches none of them.
 func isUnheard(p checker.Partition) bool {
 	return !p.Local && p.Basis == checker.BasisUnknown && p.WithDevice == 0
 }
@@ -76,12 +80,12 @@ func needsEveryNode(f *facts.Facts, side checker.Partition) bool {
 	return slices.ContainsFunc(side.Nodes, func(n checker.NodeRef) bool { return side.Votes-f.Voting.NodeVotes[n.ID] < side.Needed })
 }
 
-// silentSide returns the paths of an incident with the lost nodes as their Nodes, and whether these may have lost their
-// power. They have not if they are heard, or if a single node has lost several others at once that are not one site.
+// silentSide returns the paths of an incident with the lost nodes as their Nodes, and whether these nodes may have lost power. A power
+// failure is ruled out if any node still reaches them, or if a single node has lost several others at once that are not one site.
 func silentSide(f *facts.Facts, i *checker.Incident, paths incident.Target) (incident.Target, bool) {
 	if i.Place.Has(f.Local.ID) && slices.Contains(checker.IDsOf(paths.Nodes), f.Local.ID) {
 		alone := len(paths.Nodes) == 1 && len(paths.Across) > 1 && lostAtOnce(f, paths.Across)
-		if alone && paths.Kind != incident.TargetLine || paths.Kind == incident.TargetUplink {
+		if (alone && paths.Kind != incident.TargetLine) || paths.Kind == incident.TargetUplink {
 			return paths, false
 		}
 		paths.Nodes, paths.Across = paths.Across, paths.Nodes
@@ -98,7 +102,7 @@ func aloneWithoutSites(f *facts.Facts, i *checker.Incident, paths incident.Targe
 	return alone && f.Local.Site == "" && i.Cause == incident.Cut && allSilent(f, paths.Across)
 }
 
-// allSilent reports whether there are nodes, and nobody hears any of them.
+// allSilent reports whether there are nodes, and no node receives packets from any of them.
 func allSilent(f *facts.Facts, nodes []checker.NodeRef) bool {
 	heard := func(n checker.NodeRef) bool {
 		p := f.Peer(n.ID)

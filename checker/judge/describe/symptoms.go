@@ -24,39 +24,41 @@ func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Findin
 	return prev.Step(e)
 }
 
-// Incidents gives the incidents of this Step their figures, their words and their instructions.
+// Incidents adds the figures, the text and the recommended action to each incident of this Step.
 func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
-	tell := Describer{f, next.Open}
+	desc := Describer{f, next.Open}
 	for k := range next.Open {
 		i := &next.Open[k]
 		if !i.Removed.IsZero() {
-			describe(i, tell.withResets(i, removedAccount(f, i)))
+			describe(i, desc.withResets(i, removedAccount(f, i)))
 			instruct(f, i, incident.Instruction{Action: incident.ActionNone})
 			continue
 		}
 
-		followQueue(f, i)
+		updateQueue(f, i)
 		noteStall(f, i)
-		where := located(f, i, pathsTarget(f, i))
+		where := markUncertainEnd(f, i, pathsTarget(f, i))
 		if ofOtherFault := f.Split != nil && !facts.FaultLasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
-			where = i.Fault.Where // The present cut says nothing about where this fault was.
+			// This fault has ended, so the present partition belongs to another one and must not change the location.
+			where = i.Fault.Where
 		}
-		followFigure(f, i, where)
-		describe(i, tell.withResets(i, tell.account(i, where)))
-		instruct(f, i, tell.step(i, where))
+		updateFigure(f, i, where)
+		describe(i, desc.withResets(i, desc.account(i, where)))
+		instruct(f, i, desc.step(i, where))
 		mute(f, i)
 		releasePart(f, o, i, next.Open)
 		noteSplit(f, i, next.Open)
 
 		if i.Alarm.Raised() {
 			noteOtherSide(f, i, next.Open)
-			i.Result.Cost, i.Alarm.Summary = costOf(f, i), allClear(f, o, i)
+			i.Result.Cost, i.Alarm.Summary = impactClauses(f, i), recoveryClauses(f, o, i)
 		}
 	}
 	describeLasting(f, prev.Past, next.Past)
 }
 
-// noteSplit notes when the cut began with which an incident first divided the cluster, there and in the entry of its outage.
+// noteSplit records the start of the first network partition that an incident has caused, in the incident and in the entry of its
+// outage.
 func noteSplit(f *facts.Facts, i *checker.Incident, open incident.Open) {
 	if !i.Split.IsZero() || len(i.Lost) == 0 || !Divides(f, i) || !f.Split.Happened {
 		return
@@ -104,10 +106,12 @@ func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) [
 	}
 	for k := range v.Paths {
 		p := &v.Paths[k]
-		if p.State == mesh.Up && !p.KnetDown && len(v.Troubles) == 0 || p.Node == v.Node || f.Node(p.Node) == nil || f.Departed(p.Node) {
+		if (p.State == mesh.Up && !p.KnetDown && len(v.Troubles) == 0) || p.Node == v.Node || f.Node(p.Node) == nil || f.Departed(p.Node) {
+			// The path is healthy, or does not lead to another configured node that should be running.
 			continue
 		}
-		if p.Node == f.Local.ID && p.Gap+f.Ago(v.At) >= f.Ago(f.Started) { // the peer got no answers before this agent ran
+		if p.Node == f.Local.ID && p.Gap+f.Ago(v.At) >= f.Ago(f.Started) {
+			// The gap began before this agent started, so it only shows that no agent answered here.
 			continue
 		}
 		s := incident.Symptom{Path: incident.PathOf(v.Node, p.Node, p.Link), Severity: checker.Info, Gap: p.Gap}
@@ -115,20 +119,27 @@ func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) [
 		switch {
 		case p.State == mesh.Down:
 			s.Cause = incident.Cut
-			if p.KnetDown || p.Gap >= 2*f.Token { // otherwise possibly only an agent is silent
+			if p.KnetDown || p.Gap >= 2*f.Token {
+				// Without confirmation by knet, a short gap may only mean that an agent has stopped.
 				s.Severity = checker.Warning
 			}
 		case p.State == mesh.Degraded && p.Gap > 0:
 			s.Cause = incident.Cut
-		case p.State == mesh.Degraded && s.Loss > 0 && p.LossRatio > 0: // A low loss takes a while to be missed.
+		case p.State == mesh.Degraded && s.Loss > 0 && p.LossRatio > 0:
+			// Require loss in both the bulletin and the statistics, because each takes a while to show that a low loss has ended.
 			s.Cause, s.Severity = incident.Loss, checker.Warning
-		case p.KnetDown && p.State == mesh.Unknown: // nothing has passed since that agent started
+		case p.KnetDown && p.State == mesh.Unknown:
+			// No probe has been answered since the peer's agent started, so knet is the only evidence.
 			s.Cause = incident.Cut
 		case p.KnetDown && !mayLackCorosync(f, p.Node):
+			// Probes pass, but Corosync's packets do not. A stopped Corosync at the other end would look the same, and has its own
+			// incident.
 			s.Cause = incident.Knet
 		}
-		lastWords := s.Severity < checker.Warning && s.Gap < facts.BulletinLag/2 && silentAfter(f.Peer(v.Node), v)
-		if s.Cause != incident.Unknown && !f.LineExplains(s) && !lastWords {
+		// A peer that is being cut off reports short gaps in its last bulletin. No later bulletin will end them, so they would linger
+		// as symptoms.
+		unconfirmedGap := s.Severity < checker.Warning && s.Gap < facts.BulletinLag/2 && silentAfter(f.Peer(v.Node), v)
+		if s.Cause != incident.Unknown && !f.LineExplains(s) && !unconfirmedGap {
 			out = append(out, blamePort(s, v))
 		}
 		for _, t := range v.Troubles {
@@ -140,7 +151,7 @@ func peerSymptoms(f *facts.Facts, out []incident.Symptom, v *checker.PeerView) [
 	return out
 }
 
-// blamePort turns the loss of a peer into a symptom of its full port, if it has one on that link.
+// blamePort reclassifies a peer's packet loss as congestion if the peer reports a congested port on that link.
 func blamePort(s incident.Symptom, v *checker.PeerView) incident.Symptom {
 	full := func(q mesh.Queue) bool { return q.Own && q.Link == s.Path.Link }
 	if s.Cause == incident.Loss && slices.ContainsFunc(v.Queues, full) {
@@ -159,13 +170,13 @@ func troubleSymptom(t mesh.Trouble, ofPath incident.Symptom, p *mesh.Path) incid
 	return s
 }
 
-// silentAfter reports whether a peer has fallen silent since its bulletin. Nobody will learn whether a short gap in that has ended.
+// silentAfter reports whether a peer became unreachable right after it sent a bulletin.
 func silentAfter(p *facts.Peer, v *checker.PeerView) bool {
 	return p != nil && p.Out && p.Gap >= facts.BulletinLag/2 && v.At.Sub(p.Since) < facts.BulletinLag/2
 }
 
-// mayLackCorosync reports whether a stopped Corosync on a node would explain that another node's knet has lost it while
-// probes pass. Only its own agent can tell, so that also holds for a node that this one cannot hear.
+// mayLackCorosync reports whether a stopped Corosync on a node could explain why another node's knet has lost it although probes pass.
+// Only the node's own agent knows that, so it is also true for a node that this one cannot reach.
 func mayLackCorosync(f *facts.Facts, node uint32) bool {
 	if p := f.Peer(node); p != nil {
 		return p.Out || !f.Current(p.View) || facts.CorosyncStopped(f, p)
@@ -175,24 +186,25 @@ func mayLackCorosync(f *facts.Facts, node uint32) bool {
 }
 
 // IncidentOf returns the key of the incident that a finding belongs to, or "".
-func (tell Describer) IncidentOf(found *checker.Finding, e *checker.Entry) string {
+func (desc Describer) IncidentOf(found *checker.Finding, e *checker.Entry) string {
 	var ring string
 	var newest time.Time
 	worst := checker.OK
-	for k := range tell.Open {
-		i := &tell.Open[k]
+	for k := range desc.Open {
+		i := &desc.Open[k]
 		if i.Place.Concerns(found.Path) && (i.Severity >= checker.Warning || found.Cause == incident.Unknown || !i.Resting()) {
 			return i.Key
 		}
-		if i.Severity >= checker.Warning && (i.Severity > worst || i.Severity == worst && i.Since.After(newest)) {
+		if i.Severity >= checker.Warning && (i.Severity > worst || (i.Severity == worst && i.Since.After(newest))) {
 			ring, worst, newest = i.Key, i.Severity, i.Since
 		}
 	}
-	if e.Ring || len(tell.Danger.Threats) > 0 && slices.Contains(ofMissingNodes, found.Code) {
+	if e.Ring || (len(desc.Danger.Threats) > 0 && slices.Contains(ofMissingNodes, found.Code)) {
 		return ring
 	}
 	return ""
 }
 
-// During an alarm, these findings are about its nodes, whichever incident has their paths.
+// ofMissingNodes has the findings that belong to the worst incident while the cluster is in danger, whichever incident has their
+// paths.
 var ofMissingNodes = []string{checker.CodeFence, checker.CodePeerCut, checker.CodeMemberMissing}

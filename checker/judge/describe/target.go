@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// pathsTarget returns the faulty paths of an incident: the line between two sites, the path between two nodes, or the
-// network of some nodes.
+// pathsTarget returns the faulty paths of an incident: the link between two sites, the path between two nodes, or the network of some
+// nodes.
 func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 	broken := i.Broken()
 	ends, across := broken.Ends, broken.Across
@@ -26,7 +26,8 @@ func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 		return nodes
 	}
 
-	// Nodes that still reach each other have a network that works, whatever has happened to the others.
+	// The nodes on this side still reach each other, so their network works. Name only the other nodes, even if the incident began
+	// with all.
 	if here := ownSide(f, i); len(here) > 1 {
 		far := slices.DeleteFunc(facts.AllNodes(f), func(n checker.NodeRef) bool { return slices.Contains(here, n) || f.Departed(n.ID) })
 		if len(far) > 0 {
@@ -35,7 +36,7 @@ func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 		}
 	}
 
-	// Of another side this node knows only that nothing passes between the two.
+	// This node cannot know whether the nodes on the other side reach each other, so it must not blame a switch among them.
 	inside := broken.Place.Inside
 	if inside && isOtherSide(f, i) {
 		inside, t.Across = false, f.Split.Partitions[0].Nodes
@@ -67,8 +68,8 @@ func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 	return t
 }
 
-// remainderOfSite returns the site that consists of these nodes and of nodes that are down, or "". Without its neighbors, the
-// paths of a node cannot show that a fault is its own.
+// remainderOfSite returns the site that consists of these nodes and of nodes that are down, or "". While the other nodes of a site are
+// down, the probes cannot distinguish a fault of one node from a fault of the site's link.
 func remainderOfSite(f *facts.Facts, nodes []uint32) string {
 	if len(nodes) == 0 || f.Node(nodes[0]) == nil {
 		return ""
@@ -84,8 +85,8 @@ func remainderOfSite(f *facts.Facts, nodes []uint32) string {
 	return f.SiteOf(all)
 }
 
-// partOfOneSite reports whether some nodes are in one site, and have a fault of their own: another node there
-// reaches a far one, or has lost them, too.
+// partOfOneSite reports whether some nodes are in one site, and the fault is theirs rather than the site's: another node of that site
+// still reaches the node far, or has also lost them.
 func partOfOneSite(f *facts.Facts, nodes []checker.NodeRef, far uint32) bool {
 	if len(nodes) == 0 || f.Node(nodes[0].ID) == nil {
 		return false
@@ -110,12 +111,13 @@ func someOnly(f *facts.Facts, peers []uint32) bool {
 	return len(peers) > 1 && len(peers) < len(f.Daemon.Members)-1
 }
 
-// isThisSide reports whether a cut has exactly the nodes of this side behind it. Another incident may have some of its paths.
+// isThisSide reports whether the nodes that an incident has cut off are exactly this side of the partition. Another incident may hold
+// some of their paths.
 func isThisSide(f *facts.Facts, i *checker.Incident) bool {
 	return i.Cause == incident.Cut && f.Split != nil && f.Split.Transitive && slices.Equal(checker.IDsOf(f.Split.Partitions[0].Nodes), i.Place.Side)
 }
 
-// isOtherSide reports whether a cut of all links has exactly the nodes behind it that are not on this side.
+// isOtherSide reports whether the nodes that an incident has cut off on all links are exactly those that are not on this side.
 func isOtherSide(f *facts.Facts, i *checker.Incident) bool {
 	if i.Place.Link != incident.AllLinks || f.Split == nil || !f.Split.Transitive {
 		return false

@@ -19,12 +19,12 @@ func TestLineReportedByPeer(t *testing.T) {
 	i := &checker.Incident{Cause: incident.Loss, Since: f.Now.Add(-time.Hour)}
 	uplink := incident.Target{Kind: incident.TargetUplink, Sites: []string{"b"}, Nodes: f.Refs([]uint32{3, 4}), Link: incident.AllLinks}
 
-	if got, want := checker.PathsText(located(f, i, uplink)).String(), "the network between sites a and b"; got != want {
+	if got, want := checker.PathsText(markUncertainEnd(f, i, uplink)).String(), "the network between sites a and b"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
 	f.Nodes = append(f.Nodes, topology.Node{ID: 5, Site: "c"})
-	if got := located(f, i, uplink); !got.EitherEnd {
+	if got := markUncertainEnd(f, i, uplink); !got.EitherEnd {
 		t.Errorf("with three sites the line is unknown, but the target is %+v", got)
 	}
 }

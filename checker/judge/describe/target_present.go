@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// An incident keeps its place while a part of its fault is repaired, and two faults that begin together share one. This file
-// finds the part that is broken now, because only that may be named, and needs repair.
+// An incident keeps its location while part of its fault is repaired, and two faults that begin together share one incident. This file
+// finds the part that is broken now, because only that part may be named for repair.
 
 // pairStates has the pairs of nodes across the place of an incident, by what is known of them.
 type pairStates struct {
@@ -20,7 +20,8 @@ type pairStates struct {
 	working, unknown int
 }
 
-// pairsAcross returns the present state of the pairs that a cut of all links has separated. It is empty for other faults.
+// pairsAcross returns the present state of the pairs of nodes that an incident has separated on all links. It is empty for other
+// faults.
 func pairsAcross(f *facts.Facts, i *checker.Incident) (s pairStates) {
 	if i.Cause != incident.Cut || i.Place.Link != incident.AllLinks {
 		return s
@@ -29,7 +30,7 @@ func pairsAcross(f *facts.Facts, i *checker.Incident) (s pairStates) {
 	for _, a := range i.Place.Side {
 		for k := range f.Nodes {
 			b := f.Nodes[k].ID
-			if a == b || !i.Place.Separates(a, b) || i.Place.Has(b) && b < a {
+			if a == b || !i.Place.Separates(a, b) || (i.Place.Has(b) && b < a) {
 				continue
 			}
 
@@ -47,8 +48,8 @@ func pairsAcross(f *facts.Facts, i *checker.Incident) (s pairStates) {
 	return s
 }
 
-// pairNow is f.pair without the seconds that knet and the bulletins need to show a repair. A path of this node that carries
-// probes works, even if another fault keeps its far end out of the ring.
+// pairNow is f.Pair without the seconds that knet and the bulletins need to report a repair. A path of this node that carries probes
+// works, even if another fault keeps its far end out of the ring.
 func pairNow(f *facts.Facts, a, b uint32) incident.PairState {
 	state := f.Pair(a, b)
 
@@ -74,13 +75,14 @@ func pairNow(f *facts.Facts, a, b uint32) incident.PairState {
 	return state
 }
 
-// lastDeadPairs returns the paths of a larger place that are still down, if all its other paths are known to work. Several
-// are named only if they keep the ring from settling. Otherwise they are those of nodes that have yet to return.
+// lastDeadPairs returns the paths of a larger fault that are still down, if all its other paths are known to work. It returns several
+// paths only if they keep the ring re-forming. Otherwise they lead to nodes that have not returned yet, and the paths need no repair.
 func lastDeadPairs(f *facts.Facts, i *checker.Incident) (incident.Target, bool) {
-	if f.Split == nil && len(f.DeadPairs) == 0 || !i.Place.Inside && justBegan(f, i) {
+	if (f.Split == nil && len(f.DeadPairs) == 0) || (!i.Place.Inside && justBegan(f, i)) {
 		return incident.Target{}, false
 	}
-	if i.Verdict.Kind == policy.Gap && i.Split.IsZero() && !i.Place.Inside { // A pair that is still dead belongs to another fault.
+	if i.Verdict.Kind == policy.Gap && i.Split.IsZero() && !i.Place.Inside {
+		// This incident had only short interruptions, so a pair that is still down belongs to another fault.
 		return incident.Target{}, false
 	}
 
@@ -99,9 +101,9 @@ func lastDeadPairs(f *facts.Facts, i *checker.Incident) (incident.Target, bool) 
 	some := incident.Target{Kind: incident.TargetNetwork, Nodes: f.Refs(others), Across: f.Refs(shared), Link: incident.AllLinks}
 
 	reachedByOthers := !allSilent(f, some.Nodes) && !repairUnderWay(f)
-	tangled := f.Split == nil || !f.Split.Transitive || reachedByOthers
+	blocksRing := f.Split == nil || !f.Split.Transitive || reachedByOthers
 
-	return some, len(shared) > 0 && tangled && !allSilent(f, some.Across) && len(others) < len(f.Peers)
+	return some, len(shared) > 0 && blocksRing && !allSilent(f, some.Across) && len(others) < len(f.Peers)
 }
 
 // justBegan reports whether bulletins from before a fault may still show that its paths work.
@@ -129,7 +131,7 @@ func sharedEnd(pairs []facts.Pair) (shared, others []uint32) {
 
 // silentPart returns those nodes behind a supposed switch that nobody reaches, if the others there are reached.
 func silentPart(f *facts.Facts, i *checker.Incident) (incident.Target, bool) {
-	if f.Split == nil || len(ownSide(f, i)) > 1 && f.Split.Transitive || !i.Place.Inside || pairsAcross(f, i).working == 0 {
+	if f.Split == nil || (len(ownSide(f, i)) > 1 && f.Split.Transitive) || !i.Place.Inside || pairsAcross(f, i).working == 0 {
 		return incident.Target{}, false
 	}
 
@@ -149,7 +151,7 @@ func spansPlace(f *facts.Facts, i *checker.Incident) bool {
 	})
 }
 
-// repaired reports whether all paths of a cut that has divided the cluster carry packets again.
+// repaired reports whether all paths of an incident that has partitioned the cluster carry packets again.
 func repaired(f *facts.Facts, i *checker.Incident) bool {
 	if i.Split.IsZero() && !i.NoQuorum && f.Daemon.Fresh {
 		return false
@@ -160,7 +162,7 @@ func repaired(f *facts.Facts, i *checker.Incident) bool {
 	return s.working > 0 && s.unknown+len(s.lost) == 0
 }
 
-// afterRepair returns what is left to do about a cut whose paths work again.
+// afterRepair returns what is left to do after the paths of a network partition work again.
 func afterRepair(f *facts.Facts) incident.Instruction {
 	var recovered time.Time
 	for _, p := range f.Peers {
@@ -178,8 +180,10 @@ func afterRepair(f *facts.Facts) incident.Instruction {
 	case len(stopped) > 0 && len(stopped) == len(missing):
 		return reviveInstruction(f, checker.IDsOf(stopped))
 	case blocked:
+		// One dead path still keeps a node out of the ring, so waiting would not help.
 		return incident.Instruction{Action: incident.ActionRepair, Target: obstacle, Avoid: incident.AvoidCorosyncRestart}
 	case f.Within(recovered, facts.MergeWithin), recovered.IsZero():
+		// Corosync needs a moment to merge the rings. If that takes longer, knet still has a link down although probes pass.
 		return incident.Instruction{Action: incident.ActionAwaitRing}
 	}
 
@@ -207,7 +211,7 @@ func corosyncAnswers(f *facts.Facts, node uint32) bool {
 	return p != nil && !p.Out && f.Current(p.View) && p.View.Corosync
 }
 
-// cutOffToo reports whether one of some nodes could not join the others even if its Corosync ran.
+// cutOffToo reports whether any of these nodes would be unable to join the others even if its Corosync were running.
 func cutOffToo(f *facts.Facts, nodes []checker.NodeRef) bool {
 	return slices.ContainsFunc(nodes, func(n checker.NodeRef) bool {
 		if n.ID == f.Local.ID {
@@ -217,7 +221,7 @@ func cutOffToo(f *facts.Facts, nodes []checker.NodeRef) bool {
 		misses := func(member uint32) bool { return f.Pair(n.ID, member) == incident.PairLost }
 		p := f.Peer(n.ID)
 
-		return p != nil && p.Out && p.Gap >= facts.BulletinLag/2 || slices.ContainsFunc(f.Daemon.Members, misses)
+		return (p != nil && p.Out && p.Gap >= facts.BulletinLag/2) || slices.ContainsFunc(f.Daemon.Members, misses)
 	})
 }
 

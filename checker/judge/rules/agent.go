@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// ruleAgent reports peers whose agent does not answer although the node is up. Their state is unknown, not cut.
+// ruleAgent reports peers whose agent does not answer although the node is up. Their paths count as unknown, because a stopped agent
+// must not be reported as a network failure.
 func ruleAgent(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for _, peer := range f.Peers {
@@ -58,6 +59,7 @@ func silentAgentFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	}
 
 	found.Title.Addf(", but its host reports that only the agent has stopped (port closed)")
+	// An ICMP "port unreachable" can be forged to hide a failure, so it is a warning unless knet confirms that the node is up.
 	found.Severity = finding.Grade(peer.Knet != checker.KnetConnected)
 	if peer.Knet != checker.KnetConnected && f.Clustered {
 		addDetail(&found, "knet cannot confirm it")

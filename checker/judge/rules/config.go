@@ -26,11 +26,12 @@ func ruleConfig(f *facts.Facts) []checker.Finding {
 	for _, w := range f.In.Warnings {
 		where := cmp.Or(w.Key, "line "+strconv.Itoa(w.Line))
 
-		// Without Corosync, the warning is about a host that cannot be probed.
+		// Without Corosync, every such warning is about a host that cannot be probed, which leaves that host unmonitored.
 		serious := w.Weight >= corosync.Serious || !f.Clustered
 
 		advice := w.Hint
-		if w.Line > 0 || w.Cure != "" { // The mistake is in the file.
+		if w.Line > 0 || w.Cure != "" {
+			// The fix is an edit of corosync.conf, which is safe only while all nodes are members.
 			advice = corosync.EditAdvice(absentNames(f), cmp.Or(advice, checker.LookupEntry(checker.CodeConfigWarning).Advice))
 		}
 
@@ -80,7 +81,7 @@ func ruleDisagreements(f *facts.Facts) []checker.Finding {
 	return slices.DeleteFunc(slices.Clone(f.In.Disagreements), func(d checker.Finding) bool { return saidByLint(&d, f.In.Lint) })
 }
 
-// saidByLint reports whether a difference is one of knet's timers on a link of which package lint says that already.
+// saidByLint reports whether a difference concerns knet timers that package lint already reports as stale for that link.
 func saidByLint(difference *checker.Finding, weakPoints []checker.Finding) bool {
 	if difference.Code != topology.RuntimeDrift {
 		return false
@@ -109,7 +110,7 @@ func ruleStandalone(f *facts.Facts) []checker.Finding {
 	}}
 }
 
-// withPortIncident puts the weak points of this node under the incident about its ports, if that tells them.
+// withPortIncident assigns this node's lint findings about faulty ports to the port incident, so that they are not shown twice.
 func withPortIncident(f *facts.Facts, weak []checker.Finding) []checker.Finding {
 	if f.In.Cabling == nil || len(f.In.Cabling.Faults) == 0 {
 		return weak
@@ -121,7 +122,7 @@ func withPortIncident(f *facts.Facts, weak []checker.Finding) []checker.Finding 
 		names := func(p checker.PortFault) bool {
 			ofBond := w.Code == lint.CodeBondPortDown && w.Subject == p.Bond && p.Working > 0
 
-			return ofBond || w.Code == lint.CodePortSlow && w.Subject == p.Port
+			return ofBond || (w.Code == lint.CodePortSlow && w.Subject == p.Port)
 		}
 		if slices.ContainsFunc(f.In.Cabling.Faults, names) {
 			w.Incident = incident.KindPort.Traits().Key

@@ -39,10 +39,12 @@ func cutFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 		},
 	}
 
-	if !f.Clustered && len(peer.Paths) == 1 { // The host does not have addresses of both families.
+	if !f.Clustered && len(peer.Paths) == 1 {
+		// Without Corosync, the links are IPv4 and IPv6. This host has only one of them, so the fault must not name both.
 		found.Path.Link = peer.Paths[0].Obs.Link
 	}
 	if peer.MayBeAgent {
+		// Only the peer's agent may have stopped. Without a Cause, the finding opens no incident about the network.
 		found.Cause = incident.Unknown
 	}
 

@@ -36,10 +36,11 @@ func ruleDaemon(f *facts.Facts) []checker.Finding {
 			break
 		}
 
-		// When a node boots, its agent may start first.
+		// When a node boots, the agent may start before Corosync. Being critical at once would page at every boot.
 		critical = lasted >= facts.DaemonDown
 
-		// The line about a clean stop can arrive a moment after Corosync has ceased to answer.
+		// The log line about a clean stop can arrive a moment after Corosync has stopped answering. Without this wait, an orderly stop
+		// would open an incident.
 		awaitsLog := !s.LogSince.IsZero() && lasted < facts.LogWait
 		if !s.Ended && !awaitsLog && (critical || !f.Daemon.RunningAt.IsZero()) {
 			found.Cause = incident.Corosync
@@ -50,6 +51,7 @@ func ruleDaemon(f *facts.Facts) []checker.Finding {
 		found.Title = format.Textf("Corosync does not answer on this node")
 		critical = lasted >= facts.DaemonDown
 		if critical && f.LostByPeers() {
+			// Corosync's tools also hang while the ring re-forms. Blame the daemon only if the peers have lost its heartbeats too.
 			found.Cause = incident.Corosync
 		}
 
@@ -141,10 +143,11 @@ func rulePeerDaemons(f *facts.Facts) []checker.Finding {
 	return all
 }
 
-// corosyncCostsRing reports whether the ring is losing a peer because of its Corosync, given that the agent there gets no
-// answer from it. That is not so if its whole host has stalled, or if it has left earlier and is starting.
+// corosyncCostsRing reports whether the ring is losing a peer because its Corosync has stopped or hangs. The caller has checked that
+// the peer's agent gets no answer from Corosync. It is false if the whole host has stalled, or if the peer left earlier and is now
+// starting.
 func corosyncCostsRing(p *facts.Peer, f *facts.Facts) bool {
-	beingLost := p.Member == checker.Yes && f.Within(f.Daemon.Evidence, f.Token) || p.Lost() && f.Within(p.State.LeftAt, facts.EvidenceFor)
+	beingLost := (p.Member == checker.Yes && f.Within(f.Daemon.Evidence, f.Token)) || (p.Lost() && f.Within(p.State.LeftAt, facts.EvidenceFor))
 
 	return beingLost && p.Knet == checker.KnetDisconnected && p.View.Pause < f.Share(policy.Stalled)
 }

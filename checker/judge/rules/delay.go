@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Limits of delay, as shares of the token timeout T by which P99 may exceed P50. In measurements, a constant delay of
+// Limits of jitter, as shares of the token timeout T by which P99 may exceed P50. In measurements, a constant delay of
 // 50 ms each way lost no token with T of 1650 ms or more. Delays close to the token's retransmit timer, or that vary by
 // a share of T, did.
 const (
@@ -25,7 +25,7 @@ const (
 // if its probe has already been counted as lost.
 const lateMany = 5
 
-// ruleDelay reports slow and uneven paths.
+// ruleDelay reports paths with high latency or jitter.
 func ruleDelay(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for peer, path := range f.PeerPaths {
@@ -45,7 +45,9 @@ func ruleDelay(f *facts.Facts) []checker.Finding {
 		}
 
 		cause := incident.Unknown
-		if severity == checker.Warning && !path.QueuePasses(f) && !path.QueueDrained(f) { // The delay continues.
+		if severity == checker.Warning && !path.QueuePasses(f) && !path.QueueDrained(f) {
+			// Only a delay that continues is a symptom. A queue that has drained stays in the statistics for ten seconds, and would
+			// prolong its incident.
 			cause = incident.Delay
 		} else if s, text := slowness(f, path.Minute); s > severity {
 			w = path.Minute
@@ -69,7 +71,7 @@ func ruleDelay(f *facts.Facts) []checker.Finding {
 	return all
 }
 
-// queueFinding describes a path on which every packet waits.
+// queueFinding describes a congested path, on which every packet is delayed.
 func queueFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	q := path.Queue
 
@@ -160,7 +162,8 @@ func slownessBySize(f *facts.Facts, path *facts.Path) (checker.Severity, format.
 	return finding.Grade(more >= f.Share(spreadMatters)), text
 }
 
-// ruleUnusual reports round trips that are unusual for their path. They are no symptom: package incident reads the rise itself.
+// ruleUnusual reports latency that is well above the baseline of its path. These findings have no Cause, because package incident
+// reads the measurement itself.
 func ruleUnusual(f *facts.Facts) (all []checker.Finding) {
 	for peer, path := range f.PeerPaths {
 		r := path.Rise

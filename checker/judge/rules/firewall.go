@@ -53,7 +53,8 @@ func ruleFirewall(f *facts.Facts) []checker.Finding {
 // knetWithin is the time after the start of an agent in which it learns the state of knet's links.
 const knetWithin = 3 * time.Second
 
-// mayBeBlocked is blockedHere, and is also true while an agent that has just started waits for the state of knet.
+// mayBeBlocked is blockedHere, and is also true while an agent that has just started waits for the state of knet. Otherwise a firewall
+// that blocks only probes would be reported as a failed link at every start.
 func mayBeBlocked(f *facts.Facts, path *facts.Path) bool {
 	waits := path.Knet == checker.KnetUnknown && f.Ago(path.Obs.Since) < knetWithin
 

@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// With less loss than takesLinkDown, knet has a link up for much of the time.
+// takesLinkDown is the packet loss from which knet keeps a link down. With less, a link that is up does not prove that Corosync uses a
+// healthy flow.
 const takesLinkDown = 0.5
 
 // ruleFlows reports paths on which packets from some source ports are lost and others pass. The statistics of a path
@@ -37,7 +38,9 @@ func ruleFlows(f *facts.Facts) []checker.Finding {
 		}
 
 		switch {
-		case flows.Overrun: // It is still a warning, because anybody can make a socket drop packets.
+		case flows.Overrun:
+			// This host's own sockets drop the packets, so a bond may not be at fault. The finding stays a warning, because
+			// anybody can flood a socket and would otherwise hide a real fault.
 			found.Cause = incident.Loss
 			found.Advice = "look at the receive buffers and drops of the probe ports with `ss -uam`; " +
 				"if unrelated traffic causes the drops, look for a faulty member of a bond or an equal-cost path"

@@ -21,14 +21,15 @@ func ruleGap(f *facts.Facts) []checker.Finding {
 		case path.Downtime:
 			all = append(all, gapFinding(f, peer, path))
 		case onlyKnetKnows && peer.Accuses(path):
+			// No agent answers on this path, so knet is the only evidence that this link is down while another one works.
 			all = append(all, unprobedGapFinding(f, peer, path))
 		}
 	}
 	return all
 }
 
-// gapFinding describes a downtime. It is information at first. It becomes a warning when the gap has lasted longer than
-// is certainly safe and, if another link works, longer than knet's ping timeout.
+// gapFinding describes a path that does not answer. It is information at first. It becomes a warning when the gap is long enough to
+// risk a token timeout and, if another link works, longer than knet's ping timeout.
 func gapFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	link, _ := f.In.Cluster.Link(path.Obs.Link)
 	knetNotices := path.Gap >= f.LinkTimers(link.Timers).PingTimeout || path.Knet == checker.KnetDisconnected

@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleReserve reports the failure after which HA has the most guests that fit nowhere or hang, or else that may. It is
-// a weak point like a single link, and no fault.
+// ruleReserve reports missing failover capacity: the failure after which the most guests could not restart or would hang. That is a
+// weakness of the design, like a single link, so it is only information.
 func ruleReserve(f *facts.Facts) []checker.Finding {
 	reserves := facts.Reserves(f)
 	if len(reserves) == 0 || !reserves[0].Hindered() {

@@ -56,7 +56,7 @@ func ruleProxmox(f *facts.Facts) []checker.Finding {
 
 	var all []checker.Finding
 	for _, fault := range pve.Faults {
-		// The documented token sees no guests, and a node needs none from it.
+		// The recommended API token cannot list guests. That is no error while /etc/pve provides them.
 		expected := fault.Kind == proxmox.Narrowed && fault.Part == proxmox.PartGuests && pve.Known(fault.Part)
 		if expected || fault.Harmless() || fault.Kind == proxmox.NotProxmox {
 			continue

@@ -21,6 +21,8 @@ const pauseSome = 0.05
 // were delayed by a stall do not count against the network.
 func ruleHost(f *facts.Facts) []checker.Finding {
 	least := max(f.Share(pauseSome), 100*time.Millisecond)
+	// If a stall has invalidated the measurements of a path, report even a short one. Otherwise nothing would explain the missing
+	// data.
 	hidesPaths := slices.ContainsFunc(f.Paths, func(p *facts.Path) bool { return p.HostStalled && !p.Obs.Blind })
 
 	var all []checker.Finding

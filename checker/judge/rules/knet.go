@@ -22,12 +22,13 @@ func ruleKnet(f *facts.Facts) []checker.Finding {
 	for _, peer := range f.Peers {
 		answers := peer.Reachability == facts.Reachable && peer.Hidden.IsZero()
 		shouldBeLinked := answers && peer.Member != checker.No && peer.Running
+		// The link states were read before the peer recovered or joined, so they may still show the links as down.
 		outdated := f.Daemon.LinksAt.Before(peer.Recovered()) || f.Daemon.LinksAt.Before(peer.State.JoinedAt)
 		if !shouldBeLinked || outdated {
 			continue
 		}
 
-		// A link that was down before a node joined may take its time to come up.
+		// A link that was down before the peer joined needs some time to come up. Reporting it would alert at every boot.
 		awaited := func(downSince time.Time) bool {
 			return f.Within(peer.State.JoinedAt, policy.LinkStaysDown) && !downSince.After(peer.State.JoinedAt)
 		}

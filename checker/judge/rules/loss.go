@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleLoss reports paths that lose packets again and again, even during a downtime of such a path.
+// ruleLoss reports paths with recurring packet loss, even while such a path is down.
 func ruleLoss(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for peer, path := range f.PeerPaths {
@@ -56,7 +56,7 @@ func flapsFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fi
 // incident. That Cause is Delay if a full queue drops the packets.
 func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	onlyLink := !peer.HasOther(path)
-	serious := path.Loss.Heavy() || onlyLink && (path.Loss.Matters() || lossFlaps(f, path))
+	serious := path.Loss.Heavy() || (onlyLink && (path.Loss.Matters() || lossFlaps(f, path)))
 
 	forward, backward := path.Course.Present.Out, path.Course.Present.Back
 	if path.Course.A != f.Local.ID {
@@ -78,7 +78,8 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 		},
 	}
 
-	if serious && onlyLink && f.Clustered && !f.OnLine(found.Path) { // A persistent fault has a forecast instead.
+	if serious && onlyLink && f.Clustered && !f.OnLine(found.Path) {
+		// A persistent fault has a forecast of its token timeouts instead of this general warning.
 		addOnlyLink(&found, peer)
 	}
 	if serious && f.Within(path.Course.LastLost, policy.LossLasts) {
@@ -103,7 +104,8 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 		}
 		addDetail(&found, "the other packets wait %s, as in a full queue", wait)
 
-		if !path.Queue.Full() && path.QueueDrained(f) && path.ExtraDelay(f) < facts.MinQueueWait { // These packets were lost before it drained.
+		if !path.Queue.Full() && path.QueueDrained(f) && path.ExtraDelay(f) < facts.MinQueueWait {
+			// The queue has drained, and these packets were lost before that. As a symptom, they would prolong the incident.
 			found.Cause = incident.Unknown
 		}
 	}
@@ -111,7 +113,7 @@ func lossFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	return found
 }
 
-// FullQueueReason words the Reason of an incident whose packets wait that long in a queue that also drops some.
+// FullQueueReason returns the Reason of an incident whose packets are delayed by wait, in a queue that also drops packets.
 func FullQueueReason(f *facts.Facts, path *facts.Path, wait time.Duration) string {
 	if wait >= facts.FullQueueWait(f) || path.Queue.Full() { // The incident's title already gives the wait.
 		return "it has also dropped packets"
@@ -135,7 +137,7 @@ func addOnlyLink(found *checker.Finding, peer *facts.Peer) {
 func lossFlaps(f *facts.Facts, path *facts.Path) bool {
 	flaps := f.Virtual != nil && f.Virtual.Windows[margin.TenMinutes].LinkDowns >= 1
 
-	// A downtime takes the link down without any loss. So it must not make a few lost packets look serious.
+	// An interruption takes the link down even without packet loss. It must not make a few lost packets look serious.
 	hadDowntime := path.LongOut || path.Minute == nil || path.Minute.WorstGap >= f.Timers.FatalDowntime()
 
 	return flaps && !hadDowntime && path.Loss.InMinute >= policy.LossWithFlaps

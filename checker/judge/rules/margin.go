@@ -17,8 +17,8 @@ import (
 // tests with rising loss it came minutes before the first token loss.
 const lowMargin = 0.5
 
-// ruleMargin reports margins that were low in the last ten minutes, computed from the virtual token. Without that it
-// reports gaps that came close to the token timeout.
+// ruleMargin reports a low token timeout margin in the last ten minutes. The margin comes from the virtual token, a simulation of the
+// ring on the probes. Without that simulation, it reports gaps that came close to the token timeout.
 func ruleMargin(f *facts.Facts) []checker.Finding {
 	if f.Virtual == nil {
 		return longGapFindings(f)

@@ -44,7 +44,8 @@ func addLargest(found *checker.Finding, f *facts.Facts, path *facts.Path) {
 	obs := path.Obs
 	found.Title.Addf("%s", obs.Largest.Text(obs.Remote))
 
-	if obs.MTU > 0 && obs.Hop.IsValid() { // Anybody can forge that, so it decides nothing.
+	if obs.MTU > 0 && obs.Hop.IsValid() {
+		// An ICMP message can be forged, so it is only shown as a detail and does not affect the advice.
 		addDetail(found, "%s reports an MTU of %d", obs.Hop, obs.MTU)
 	}
 	if obs.Routing.Now.Bytes > 0 {

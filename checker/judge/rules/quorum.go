@@ -11,7 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleQuorum reports lost quorum, and that the loss of one more node would cost it.
+// ruleQuorum reports that this node has no quorum, or that the loss of one more node would end it.
 func ruleQuorum(f *facts.Facts) []checker.Finding {
 	d, q := &f.Daemon, &f.Daemon.Quorum
 	hasProvider := f.Voting.Provider != "" || q.Provider != ""
@@ -35,7 +35,8 @@ func noQuorumFindings(f *facts.Facts) []checker.Finding {
 	q := &f.Daemon.Quorum
 
 	severity := checker.Critical
-	if !f.Daemon.NoQuorum { // It has just started, and is still looking for the others.
+	if !f.Daemon.NoQuorum {
+		// Corosync has just started, and is still looking for the other nodes. A critical finding would page at every boot.
 		severity = checker.Warning
 	}
 
@@ -105,7 +106,8 @@ func missingMemberFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	switch peer.State.Left {
 	case facts.LeftByLoss:
 		found.Title = format.Textf("%s was lost from the membership", name)
-		found.Path = f.AllLinksTo(peer) // The fault may be on this side.
+		// The fault may be on this side, so the finding refers to the paths instead of the node.
+		found.Path = f.AllLinksTo(peer)
 		found.Advice = AdviceLostNode
 	case facts.LeftCleanly:
 		found.Title = format.Textf("%s left the membership cleanly", name)

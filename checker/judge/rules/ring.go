@@ -21,6 +21,7 @@ const (
 func ruleToken(f *facts.Facts) []checker.Finding {
 	d := &f.Daemon
 	late := f.Within(d.Evidence, tokenShown)
+	// While the ring re-forms after a token loss, the token stays late. Keep reporting the loss instead of a milder warning.
 	stillLate := late && !d.LostAt.IsZero() && d.Evidence.Sub(d.LostAt) < 3*f.Token
 
 	switch {

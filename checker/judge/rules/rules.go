@@ -51,7 +51,7 @@ func Apply(rules []Rule, f *facts.Facts) []checker.Finding {
 		drafts = append(drafts, r(f)...)
 	}
 
-	// A finding about what a line is known to do is no symptom of a new fault.
+	// Packet loss that a known persistent fault explains is not a symptom of a new fault, and would otherwise open a second incident.
 	for k := range drafts {
 		if d := &drafts[k]; f.LineExplains(incident.Symptom{Cause: d.Cause, Path: d.Path, Loss: d.Loss}) {
 			d.Cause = incident.Unknown

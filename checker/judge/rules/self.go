@@ -68,8 +68,8 @@ func ruleSelf(f *facts.Facts) []checker.Finding {
 	return all
 }
 
-// ruleReceivers reports that a message would reach nobody. Some people are warned by another system, and a retry may
-// succeed, so only a failure that lasts is a warning.
+// ruleReceivers reports that notifications may reach nobody. Another system may alert the administrator, and a retry may succeed, so
+// only a failure that persists is a warning.
 func ruleReceivers(f *facts.Facts) (all []checker.Finding) {
 	if f.In.Self.NoReceiver && f.Clustered && f.Local.Name != "" {
 		title := format.Textf("%s has no receiver, so it cannot send notifications", f.Local.Name)
