@@ -133,9 +133,13 @@ func (t ResetCost) GuestsText() string {
 		return ""
 	}
 
-	text := format.Count(t.Guests, "guest") + " will go down"
+	return format.Count(t.Guests, "guest") + " will go down" + t.RecoveryText()
+}
+
+// RecoveryText continues a clause about the guests that go down with what HA will do for them. It may be empty.
+func (t ResetCost) RecoveryText() (text string) {
 	if t.Restarts > 0 {
-		text += fmt.Sprintf(", and HA will restart %d", t.Restarts)
+		text = fmt.Sprintf(", and HA will restart %d", t.Restarts)
 	}
 	text += t.Caveats()
 	if t.Stuck > 0 {

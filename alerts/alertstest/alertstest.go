@@ -117,7 +117,7 @@ func Firing() alerts.Notification {
 	since := time.Date(2026, 3, 1, 2, 10, 0, 0, time.UTC)
 	const (
 		fault   = "the network between sites north and south is down"
-		outcome = "if this lasts: n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed)"
+		outcome = "if this lasts: n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5 votes, 3 needed)"
 	)
 
 	return alerts.Notification{
@@ -148,7 +148,7 @@ func Resolved() alerts.Notification {
 }
 
 func report() *checker.Report {
-	const effect = "n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed); s1, s2 will be fenced in 61 s: 3 guests will go down"
+	const effect = "n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5 votes, 3 needed); s1, s2 will be fenced in 61 s: 3 guests will go down"
 
 	nodes := func(names ...string) (out []checker.NodeRef) {
 		for i, name := range names {

@@ -15,7 +15,7 @@ import (
 func ExampleWarning() alerts.Notification {
 	const (
 		fault   = "site south is down or cut off"
-		outcome = "if this lasts: n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5, 3 needed)"
+		outcome = "if this lasts: n1, n2, n3 will keep quorum with 3 of 5 votes; s1, s2 will lose quorum (2 of 5 votes, 3 needed)"
 	)
 
 	n := Firing()

@@ -58,7 +58,7 @@ func (d *draft) sides() {
 
 	d.say("%s", s.Detail)
 	if cost := d.resetCost(); cost != nil && cost.Guests > 0 {
-		d.say("If fencing occurs, %s", cost.GuestsText())
+		d.say("%s%s", checker.GuestsGoDown(cost.Guests), cost.RecoveryText())
 	}
 
 	if s.Advice.IsZero() {

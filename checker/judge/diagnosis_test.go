@@ -310,7 +310,7 @@ func TestQuorumOverABadLink(t *testing.T) {
 
 	for _, quorum := range []string{"keep quorum", "keeps running"} {
 		s.stride(5 * time.Second)
-		if title := view.New(&s.last).Headline.Title(); !strings.Contains(title, quorum) || !strings.Contains(title, "a1 and a2 may be fenced even so") {
+		if title := view.New(&s.last).Headline.Title(); !strings.Contains(title, quorum) || !strings.Contains(title, "a1 and a2 may be fenced nevertheless") {
 			t.Errorf("want %q and a possible fence: %s", quorum, title)
 		}
 	}

@@ -102,7 +102,7 @@ func TestHAFaults(t *testing.T) {
 		{"the manager, which a guest waits for", together(managerDies, guestIn("fence")), 3 * time.Minute, "ha/manager", checker.Critical, checker.AtRisk,
 			"no HA manager is working", "on a1: `systemctl restart pve-cluster; systemctl start pve-ha-crm`"},
 		{"error", guestIn("error"), time.Minute, "ha/error", checker.Critical, checker.Safe,
-			"vm:102 stays in the HA state error", "`ha-manager set vm:102 --state disabled`"},
+			"vm:102 is stuck in the HA state error", "`ha-manager set vm:102 --state disabled`"},
 		{"fence", guestIn("fence"), 3 * time.Minute, "ha/fence", checker.Critical, checker.AtRisk,
 			"the lock of a2", "on a1: `journalctl -u pve-ha-crm -u pve-cluster`"},
 		{"recovery", guestIn("recovery"), time.Minute, "ha/recovery", checker.Critical, checker.AtRisk,

@@ -55,7 +55,7 @@ func TestLowMargin(t *testing.T) {
 		title []string
 	}{
 		{"idle", 0.2, 0.25, margin.Window{}, checker.OK, nil},
-		{"a failover", 0.9, 0.97, hop(margin.Window{Near: 0.9, Spells: 1}), checker.Info, []string{"for up to 2.70 s", "a3 to b1 on link 0"}},
+		{"a failover", 0.9, 0.97, hop(margin.Window{Near: 0.9, Spells: 1}), checker.Info, []string{"10 min was 2.70 s", "a3 to b1 on link 0"}},
 		{"one outage in which most rings lost the token", 1.2, 2, hop(margin.Window{Near: 1, Spells: 1, Losses: 0.8, LossShare: 0.8}), checker.Info, nil},
 		{"3 % on one of two links", 0.96, 0.97, hop(margin.Window{Near: 1.4, Spells: 3}), checker.Info, nil},
 		{"one ring of eight lost it, in the second spell", 0.7, 1.2, hop(margin.Window{Near: 0.3, Spells: 2, Losses: 0.125, LossShare: 0.125}), checker.Warning,

@@ -34,7 +34,7 @@ func TestSiteCut(t *testing.T) {
 				t.Errorf("critical after %v, want at the token timeout, well before the membership changes at 2.1 T\n%s", at-cut, s.log())
 			}
 			o := s.last.Outcome
-			if o == nil || !o.Happened || o.Text.String() != "the cluster has split: a1, a2 and a3 have quorum with 3 of 5 votes; b1 and b2 probably have no quorum (2 of 5, 3 needed)" {
+			if o == nil || !o.Happened || o.Text.String() != "the cluster has split: a1, a2 and a3 have quorum with 3 of 5 votes; b1 and b2 probably have no quorum (2 of 5 votes, 3 needed)" {
 				t.Errorf("outcome after the membership changed: %+v", o)
 			}
 			if f, ok := s.finding("member-missing:b1"); !ok || f.Incident != "4,5" {
@@ -52,7 +52,7 @@ func TestWouldSplit(t *testing.T) {
 	s.cutSite()
 	s.run(3 * time.Second)
 	o := s.last.Outcome
-	want := "if this lasts: a1, a2 and a3 will keep quorum with 3 of 5 votes; b1 and b2 will lose quorum (2 of 5, 3 needed)"
+	want := "if this lasts: a1, a2 and a3 will keep quorum with 3 of 5 votes; b1 and b2 will lose quorum (2 of 5 votes, 3 needed)"
 	if o == nil || o.Happened || o.Text.String() != want {
 		t.Fatalf("got %+v, want %q", o, want)
 	}
@@ -130,7 +130,7 @@ func TestIsolated(t *testing.T) {
 	if roots > 0 || len(s.last.Incidents) != 1 {
 		t.Errorf("%d findings without an incident, want one incident\n%s", roots, s.log())
 	}
-	want := "if this lasts: a1 will lose quorum (1 of 5, 3 needed); the quorum of a2, a3, b1 and b2 is unknown: they may also have lost contact with each other"
+	want := "if this lasts: a1 will lose quorum (1 of 5 votes, 3 needed); the quorum of a2, a3, b1 and b2 is unknown: they may also have lost contact with each other"
 	if o := s.last.Outcome; o == nil || o.Text.String() != want {
 		t.Errorf("outcome %+v, want %q", o, want)
 	}

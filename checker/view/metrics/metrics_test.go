@@ -147,8 +147,8 @@ func TestCutWithoutOutcome(t *testing.T) {
 	r := load(t, "../../testdata/cut.json")
 	r.Outcome = nil
 	for _, want := range []string{"1", "0"} {
-		text := "# HELP quorumwatch_cut Whether a peer is out of reach on every link; the other cut_* metrics are absent if " +
-			"it does not change the membership.\n# TYPE quorumwatch_cut gauge\nquorumwatch_cut " + want + "\n"
+		text := "# HELP quorumwatch_cut Whether there is a network partition: a peer is unreachable on every link. " +
+			"The other cut_* metrics are absent if the partition does not change the membership.\n# TYPE quorumwatch_cut gauge\nquorumwatch_cut " + want + "\n"
 		if err := testutil.GatherAndCompare(registry(r), strings.NewReader(text), "quorumwatch_cut"); err != nil {
 			t.Error(err)
 		}
