@@ -17,7 +17,8 @@ func newTopCommand(p *process) *cobra.Command {
 		Use:   "top",
 		Short: "Show the live state of the cluster and of every path",
 		Long: `top shows the report of this node's agent, or of another one, and updates it: whether the cluster is
-safe, its sites and links, the impact of a further failure, the incidents, the margin, and every path.
+safe, its sites and links, the impact of a further failure, the incidents, the margin, and
+every path.
 
 Keys: q quit, u and d select, n next failures, p paths, m matrix, h history, l log, / filter,
 r write a report for other people, ? help (docs/top.md).`,

@@ -53,7 +53,7 @@ func TestLossIsThatOfPackets(t *testing.T) {
 
 func TestUnknownIsNotNone(t *testing.T) {
 	c := Smoke{Title: "<a1>", Axis: Axis{From: begin, To: begin.Add(time.Minute), Step: history.Step}}
-	if svg := string(c.SVG()); !strings.Contains(svg, "Loss: not recorded") || strings.Contains(svg, "<a1>") {
+	if svg := string(c.SVG()); !strings.Contains(svg, "Packet loss: not recorded") || strings.Contains(svg, "<a1>") {
 		t.Error(svg)
 	}
 }
@@ -90,10 +90,10 @@ func TestSilenceIsNotHealthy(t *testing.T) {
 	const second = format.Seconds(time.Second)
 
 	for want, point := range map[string]history.Point{
-		"Loss: 100 % for 12 s":     {Lost: 240, WorstGap: 12 * second, Down: 12 * second},
-		"Loss: 100 % for 300 ms":   {Lost: 6, WorstGap: 3 * second / 10, Down: 3 * second / 10},
-		"Loss: no answer for 12 s": {Lost: 240, WorstGap: 12 * second},
-		"Loss: up to 0.50 %":       {Lost: 3, WorstGap: second / 5},
+		"Packet loss: 100 % for 12 s":     {Lost: 240, WorstGap: 12 * second, Down: 12 * second},
+		"Packet loss: 100 % for 300 ms":   {Lost: 6, WorstGap: 3 * second / 10, Down: 3 * second / 10},
+		"Packet loss: no answer for 12 s": {Lost: 240, WorstGap: 12 * second},
+		"Packet loss: up to 0.50 %":       {Lost: 3, WorstGap: second / 5},
 	} {
 		point.At, point.Length, point.Sent, point.HasPeriods = begin, 15*second, 300, true
 		point.Median, point.P99 = second/1000, second/1000
