@@ -19,7 +19,7 @@ func TestStatement(t *testing.T) {
 		"may lose quorum":                   {Verb: LosesQuorum, Hedge: Possibly, Coming: true},
 		"a1 and a2 were probably fenced":    {Who: two, Verb: IsFenced, Hedge: Probably},
 		"a1 will be fenced in 36 s":         Fence(one, in(36900*time.Millisecond, 46*time.Second), false),
-		"a1 will be fenced at any moment":      Fence(one, in(-time.Second, 9*time.Second), false),
+		"a1 will be fenced at any moment":   Fence(one, in(-time.Second, 9*time.Second), false),
 		"a1 was probably fenced":            Fence(one, in(-9*time.Second, -time.Second), false),
 		"a1 will soon be fenced":            Fence(one, in(36*time.Second, 46*time.Second), true),
 		"a1 and a2 will soon be fenced":     Fence(two, nil, false),
