@@ -17,12 +17,12 @@ func maintenanceConditions(f *facts.Facts) []Condition {
 	c := Condition{Condition: incident.KindMaintenance.Condition(checker.Warning, l.Since)}
 	c.Nodes, c.instruction = nodes, endMaintenance(f, nodes)
 	c.Account.Fault = incident.Fault{Where: c.instruction.Target, Text: maintenanceText(f, nodes, l)}
-	c.Account.add(incident.EffectAtStake, format.TextOf("HA starts no guest there, also after the failure of another node"))
+	c.Account.add(incident.EffectAtStake, format.TextOf("HA will not start guests there, even if another node fails"))
 
 	return []Condition{c}
 }
 
-// maintenanceFindings reports maintenance at once.
+// maintenanceFindings reports maintenance as soon as it begins, whereas the condition waits until it seems forgotten.
 func maintenanceFindings(f *facts.Facts) []checker.Finding {
 	nodes, l := facts.InMaintenance(f, facts.Lapse.Active)
 	if len(nodes) == 0 {

@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Missing protection is in the headline at once, and becomes a condition when it seems forgotten.
+// This file reports lapses: protection that is switched off or missing, such as disarmed HA or a stopped agent. A lapse appears in the
+// headline at once. It becomes a condition, and so causes an alert, only when it seems forgotten.
 
 // protectionConditions reports the lapses that have outlasted any planned work.
 func protectionConditions(f *facts.Facts) (conditions []Condition) {
@@ -32,7 +33,7 @@ func protectionConditions(f *facts.Facts) (conditions []Condition) {
 	return slices.Concat(conditions, maintenanceConditions(f), reliefConditions(f), replicationConditions(f))
 }
 
-// disarmedFindings reports disarmed HA at once.
+// disarmedFindings reports disarmed HA without any delay.
 func disarmedFindings(f *facts.Facts) []checker.Finding {
 	l := f.Protection.Disarmed
 	if !l.Active() {
@@ -50,7 +51,7 @@ func disarmedFindings(f *facts.Facts) []checker.Finding {
 
 // DisarmedAccount describes HA that is disarmed, or is being disarmed. It has one effect.
 func DisarmedAccount(f *facts.Facts) (a account) {
-	state, effect := "disarmed", "no node is fenced, and HA restarts no guest"
+	state, effect := "disarmed", "no node will be fenced, and HA will not restart any guest"
 	if f.In.Proxmox.HA.State == proxmox.HADisarming {
 		state, effect = "disarming", "a node whose watchdog is still open can be fenced"
 	}
@@ -64,7 +65,7 @@ func DisarmedAccount(f *facts.Facts) (a account) {
 	return a
 }
 
-// awayAccount describes members whose agent is away.
+// awayAccount describes members whose agent does not answer.
 func awayAccount(f *facts.Facts, ids []uint32, l facts.Lapse) (a account) {
 	nodes := f.Refs(ids)
 	agents := format.Plural(len(nodes), "the agent on ", "the agents on ") + checker.ListNodes(nodes)
@@ -74,7 +75,7 @@ func awayAccount(f *facts.Facts, ids []uint32, l facts.Lapse) (a account) {
 	if len(nodes) == 1 && l.Forgotten() {
 		a.Fault.Text = format.Textf("%s has not answered for %s", agents, format.Rough(l.Lasted))
 	}
-	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but no probe measures %s paths",
+	a.add(incident.EffectAtStake, format.Textf("%s in the cluster, but %s paths are not monitored",
 		facts.NamesWithVerb(nodes, "is", "are"), format.Plural(len(nodes), "its", "their")))
 
 	return a
@@ -88,9 +89,11 @@ func HALapse(f *facts.Facts) format.Text {
 	case f.Protection.Disarmed.Active() && f.In.Proxmox.HA.State == proxmox.HADisarming:
 		return DisarmedAccount(f).Fault.Text
 	case f.Protection.Disarmed.Active():
-		return format.Textf("%s and restarts no guest", DisarmedAccount(f).Fault.Text)
-	case len(lrms) > 1 && allStopped(lrms): // Older versions of Proxmox VE have no other way. That becomes a fault of HA's daemons.
-		return format.TextOf("HA is stopped and restarts no guest")
+		return format.Textf("%s and will not restart any guest", DisarmedAccount(f).Fault.Text)
+	case len(lrms) > 1 && allStopped(lrms):
+		// Older versions of Proxmox VE cannot disarm HA, so administrators stop the LRMs instead. If the LRMs stay stopped,
+		// haConditions reports that.
+		return format.TextOf("HA is stopped and will not restart any guest")
 	}
 
 	return format.Text{}

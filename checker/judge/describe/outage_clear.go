@@ -9,11 +9,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// allClear says that the danger of an outage is over, and who has quorum. It is empty if it is not, or if the line of its entry
-// is likely to bring it back.
-func allClear(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
+// recoveryClauses says that the danger of an outage is over, and which nodes have quorum. It is empty while the danger lasts, or while
+// a degraded link is likely to bring it back.
+func recoveryClauses(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
 	a := &entry.Alarm
-	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || staysUrgent(f, entry) && !o.ToldLastLink() {
+	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || (staysUrgent(f, entry) && !o.ToldLastLink()) {
 		return nil
 	}
 
@@ -25,13 +25,13 @@ func allClear(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []forma
 	case len(missing.Nodes) > 0:
 		over = format.Textf("this fault has ended, but %s %s still missing", missing, missing.Verb("is", "are"))
 	case o.ToldLastLink() && len(o.Fences) == 0 && !off.IsZero():
-		over = format.Textf("the danger of a fence is over: %s", off)
+		over = format.Textf("the risk of fencing is over: %s", off)
 	case o.ToldLastLink() && len(o.Fences) == 0:
-		over = format.TextOf("the danger of a fence is over")
+		over = format.TextOf("the risk of fencing is over")
 	case a.Divided, len(o.Fences) > 0:
-		over = format.TextOf("the cluster is whole again")
+		over = format.TextOf("the membership is complete again")
 	case countedDown:
-		over = format.TextOf("no watchdog counts down any more")
+		over = format.TextOf("all watchdog countdowns have stopped")
 	default:
 		over = format.TextOf("the cluster did not split")
 	}

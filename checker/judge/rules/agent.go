@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// ruleAgent reports peers whose agent does not answer although the node is up. Their state is unknown, not cut.
+// ruleAgent reports peers whose agent does not answer although the node is up. Their paths count as unknown, because a stopped agent
+// must not be reported as a network failure.
 func ruleAgent(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for _, peer := range f.Peers {
@@ -57,7 +58,8 @@ func silentAgentFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 		return found
 	}
 
-	found.Title.Addf(", but its host reports that only the agent is gone (port closed)")
+	found.Title.Addf(", but its host reports that only the agent has stopped (port closed)")
+	// An ICMP "port unreachable" can be forged to hide a failure, so it is a warning unless knet confirms that the node is up.
 	found.Severity = finding.Grade(peer.Knet != checker.KnetConnected)
 	if peer.Knet != checker.KnetConnected && f.Clustered {
 		addDetail(&found, "knet cannot confirm it")
@@ -83,7 +85,7 @@ func neverHeardFindings(f *facts.Facts, peer *facts.Peer) []checker.Finding {
 		found.Severity = checker.Warning
 		found.Title = format.Textf("%s has never answered", peer.Node.Name)
 		found.Advice = "run 'quorumwatch mesh' or 'quorumwatch reflect' there with the same key, " +
-			"and let UDP port " + checker.ProbePort + " pass in both directions"
+			"and allow UDP port " + checker.ProbePort + " in both directions"
 	}
 	return []checker.Finding{found}
 }
@@ -102,7 +104,7 @@ func silentLinkFindings(f *facts.Facts, peer *facts.Peer) []checker.Finding {
 				Severity: checker.Info,
 				Subject:  subject(peer, path),
 				Since:    path.Since,
-				Title:    format.Textf("probes to %s on link %d are not answered, but knet's are", name, link),
+				Title:    format.Textf("probes to %s on link %d are not answered, but knet's pings are", name, link),
 				Evidence: format.Values{"knet": path.Knet, "silent_for": path.Gap},
 			})
 		case !path.Heard && path.Knet == checker.KnetConnected && f.Ago(path.Obs.Since) >= facts.HelloTime:
@@ -111,7 +113,7 @@ func silentLinkFindings(f *facts.Facts, peer *facts.Peer) []checker.Finding {
 				Severity: checker.Info,
 				Subject:  subject(peer, path),
 				Since:    path.Obs.Since,
-				Title:    format.Textf("probes to %s on link %d were never answered, but knet's are", name, link),
+				Title:    format.Textf("probes to %s on link %d were never answered, but knet's pings are", name, link),
 				Evidence: format.Values{"knet": path.Knet},
 			})
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Limits of delay, as shares of the token timeout T by which P99 may exceed P50. In measurements, a constant delay of
+// Limits of jitter, as shares of the token timeout T by which P99 may exceed P50. In measurements, a constant delay of
 // 50 ms each way lost no token with T of 1650 ms or more. Delays close to the token's retransmit timer, or that vary by
 // a share of T, did.
 const (
@@ -25,7 +25,7 @@ const (
 // if its probe has already been counted as lost.
 const lateMany = 5
 
-// ruleDelay reports slow and uneven paths.
+// ruleDelay reports paths with high latency or jitter.
 func ruleDelay(f *facts.Facts) []checker.Finding {
 	var all []checker.Finding
 	for peer, path := range f.PeerPaths {
@@ -45,7 +45,9 @@ func ruleDelay(f *facts.Facts) []checker.Finding {
 		}
 
 		cause := incident.Unknown
-		if severity == checker.Warning && !path.QueuePasses(f) && !path.QueueDrained(f) { // The delay continues.
+		if severity == checker.Warning && !path.QueuePasses(f) && !path.QueueDrained(f) {
+			// Only a delay that continues is a symptom. A queue that has drained stays in the statistics for ten seconds, and would
+			// prolong its incident.
 			cause = incident.Delay
 		} else if s, text := slowness(f, path.Minute); s > severity {
 			w = path.Minute
@@ -69,14 +71,14 @@ func ruleDelay(f *facts.Facts) []checker.Finding {
 	return all
 }
 
-// queueFinding describes a path on which every packet waits.
+// queueFinding describes a congested path, on which every packet is delayed.
 func queueFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Finding {
 	q := path.Queue
 
 	var full string
 	switch {
 	case q.AtPort():
-		full = strings.TrimSpace("this node's port "+q.Port) + " is full, and "
+		full = strings.TrimSpace("this node's port "+q.Port) + " is congested, and "
 	case q.Loaded():
 		full = "a queue is full, and "
 	}
@@ -128,7 +130,7 @@ func slowness(f *facts.Facts, w *stats.Window) (checker.Severity, format.Text) {
 	case w.RTT.Count < 50:
 		return checker.OK, format.Text{}
 	case f.Clustered && w.RTT.P99 >= f.Timers.TokenRetransmit:
-		return checker.Warning, format.Textf("one round trip in a hundred takes %s or more, as long as the token's retransmit timer (%s)",
+		return checker.Warning, format.Textf("the 99th percentile of the round-trip time is %s, which reaches the token's retransmit timer (%s)",
 			w.RTT.P99, f.Timers.TokenRetransmit)
 	}
 
@@ -137,7 +139,7 @@ func slowness(f *facts.Facts, w *stats.Window) (checker.Severity, format.Text) {
 	if !matters && spread < leastSpread(f) {
 		return checker.OK, format.Text{}
 	}
-	return finding.Grade(matters), format.Textf("round trips vary between %s and %s", w.RTT.P50, w.RTT.P99)
+	return finding.Grade(matters), format.Textf("the round-trip time varies between %s and %s", w.RTT.P50, w.RTT.P99)
 }
 
 // leastSpread returns the least difference between round trips that is reported.
@@ -160,7 +162,8 @@ func slownessBySize(f *facts.Facts, path *facts.Path) (checker.Severity, format.
 	return finding.Grade(more >= f.Share(spreadMatters)), text
 }
 
-// ruleUnusual reports round trips that are unusual for their path. They are no symptom: package incident reads the rise itself.
+// ruleUnusual reports latency that is well above the baseline of its path. These findings have no Cause, because package incident
+// reads the measurement itself.
 func ruleUnusual(f *facts.Facts) (all []checker.Finding) {
 	for peer, path := range f.PeerPaths {
 		r := path.Rise
@@ -172,7 +175,7 @@ func ruleUnusual(f *facts.Facts) (all []checker.Finding) {
 			Code:     checker.CodePathUnusual,
 			Severity: checker.Warning,
 			Subject:  subject(peer, path),
-			Title:    format.Textf("%s link %d: round trips take %s", peer.Node.Name, path.Obs.Link, checker.RiseText(r)),
+			Title:    format.Textf("%s link %d: the round-trip time is %s", peer.Node.Name, path.Obs.Link, checker.RiseText(r)),
 			Path:     f.Edge(path),
 			Since:    r.Since,
 			Evidence: format.Values{
@@ -209,9 +212,9 @@ func ruleDistance(f *facts.Facts) []checker.Finding {
 			Code:     checker.CodePathDelay,
 			Severity: checker.Info,
 			Subject:  finding.LinkSubject(link.Number),
-			Title:    format.Textf("link %d: a round trip takes up to %s", link.Number, worst),
+			Title:    format.Textf("link %d: the round-trip time is up to %s", link.Number, worst),
 			Details: []format.Text{format.Textf(
-				"Proxmox documents %d ms, and considers %d ms unlikely to be stable with more than three nodes",
+				"Proxmox requires a latency below %d ms, and considers %d ms unlikely to be stable with more than three nodes",
 				proxmox.SupportedRTT.Milliseconds(), proxmox.UnstableRTT.Milliseconds())},
 			Evidence: format.Values{"peers": strings.Join(far, " "), "p50": worst},
 		})

@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleReserve reports the failure after which HA has the most guests that fit nowhere or hang, or else that may. It is
-// a weak point like a single link, and no fault.
+// ruleReserve reports missing failover capacity: the failure after which the most guests could not restart or would hang. That is a
+// weakness of the design, like a single link, so it is only information.
 func ruleReserve(f *facts.Facts) []checker.Finding {
 	reserves := facts.Reserves(f)
 	if len(reserves) == 0 || !reserves[0].Hindered() {
@@ -25,7 +25,7 @@ func ruleReserve(f *facts.Facts) []checker.Finding {
 	}
 
 	if worst.StorageLoss.Reason != "" {
-		found.Advice = "put the guests' disks on a storage that outlasts " + worst.Name + ", or replicate them"
+		found.Advice = "put the guests' disks on a storage that survives the failure of " + worst.Name + ", or replicate them"
 	}
 
 	var others []string
@@ -35,7 +35,7 @@ func ruleReserve(f *facts.Facts) []checker.Finding {
 		}
 	}
 	if len(others) > 0 {
-		addDetail(&found, "guests of %s are also at stake", format.Few(others))
+		addDetail(&found, "guests of %s are also at risk", format.Few(others))
 	}
 
 	return []checker.Finding{found}
@@ -54,7 +54,7 @@ func ruleReplication(f *facts.Facts) (all []checker.Finding) {
 		}
 
 		if r.Synced.IsZero() {
-			addDetail(&found, "it has never made a replica")
+			addDetail(&found, "it has never created a replica")
 		} else {
 			addDetail(&found, "the replica is %s old", format.Rough(max(f.Now.Sub(r.Synced), 0)))
 		}

@@ -31,7 +31,7 @@ func holeFinding(f *facts.Facts, peer *facts.Peer, path *facts.Path) checker.Fin
 	}
 
 	if path.Obs.Largest.Both == 0 {
-		found.Title.Addf("packets of %d bytes are lost, small ones pass: some hop has a smaller MTU and does not report it",
+		found.Title.Addf("packets of %d bytes are lost, but small ones pass: a hop has a smaller MTU and does not report it",
 			full.Size)
 	} else {
 		addLargest(&found, f, path)
@@ -44,7 +44,8 @@ func addLargest(found *checker.Finding, f *facts.Facts, path *facts.Path) {
 	obs := path.Obs
 	found.Title.Addf("%s", obs.Largest.Text(obs.Remote))
 
-	if obs.MTU > 0 && obs.Hop.IsValid() { // Anybody can forge that, so it decides nothing.
+	if obs.MTU > 0 && obs.Hop.IsValid() {
+		// An ICMP message can be forged, so it is only shown as a detail and does not affect the advice.
 		addDetail(found, "%s reports an MTU of %d", obs.Hop, obs.MTU)
 	}
 	if obs.Routing.Now.Bytes > 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// ruleQuorum reports lost quorum, and that the loss of one more node would cost it.
+// ruleQuorum reports that this node has no quorum, or that the loss of one more node would end it.
 func ruleQuorum(f *facts.Facts) []checker.Finding {
 	d, q := &f.Daemon, &f.Daemon.Quorum
 	hasProvider := f.Voting.Provider != "" || q.Provider != ""
@@ -35,7 +35,8 @@ func noQuorumFindings(f *facts.Facts) []checker.Finding {
 	q := &f.Daemon.Quorum
 
 	severity := checker.Critical
-	if !f.Daemon.NoQuorum { // It has just started, and is still looking for the others.
+	if !f.Daemon.NoQuorum {
+		// Corosync has just started, and is still looking for the other nodes. A critical finding would page at every boot.
 		severity = checker.Warning
 	}
 
@@ -53,7 +54,7 @@ func noQuorumFindings(f *facts.Facts) []checker.Finding {
 			Code:     checker.CodeWaitForAll,
 			Severity: checker.Warning,
 			Subject:  "quorum",
-			Title:    format.Textf("votequorum waits for all %d votes", q.Expected),
+			Title:    format.Textf("votequorum is waiting for all %d votes", q.Expected),
 			Details:  []format.Text{format.Textf("%d %s present", q.Total, verb)},
 		})
 	}
@@ -66,12 +67,12 @@ func noSpareFinding(f *facts.Facts) checker.Finding {
 		Code:     checker.CodeNoSpareVotes,
 		Severity: finding.Grade(missing),
 		Subject:  "quorum",
-		Title:    format.Textf("no further node may be lost: %s", describeVotes(&f.Daemon.Quorum)),
+		Title:    format.Textf("the cluster cannot tolerate the loss of another node: %s", describeVotes(&f.Daemon.Quorum)),
 		Evidence: format.Values{"spare_votes": f.Daemon.Spare.Votes},
 	}
 
 	if !missing {
-		addDetail(&found, "the configuration allows no more")
+		addDetail(&found, "this follows from the configuration")
 	}
 	return found
 }
@@ -105,7 +106,8 @@ func missingMemberFinding(f *facts.Facts, peer *facts.Peer) checker.Finding {
 	switch peer.State.Left {
 	case facts.LeftByLoss:
 		found.Title = format.Textf("%s was lost from the membership", name)
-		found.Path = f.AllLinksTo(peer) // The fault may be on this side.
+		// The fault may be on this side, so the finding refers to the paths instead of the node.
+		found.Path = f.AllLinksTo(peer)
 		found.Advice = AdviceLostNode
 	case facts.LeftCleanly:
 		found.Title = format.Textf("%s left the membership cleanly", name)

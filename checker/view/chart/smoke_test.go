@@ -53,14 +53,14 @@ func TestLossIsThatOfPackets(t *testing.T) {
 
 func TestUnknownIsNotNone(t *testing.T) {
 	c := Smoke{Title: "<a1>", Axis: Axis{From: begin, To: begin.Add(time.Minute), Step: history.Step}}
-	if svg := string(c.SVG()); !strings.Contains(svg, "Loss: not recorded") || strings.Contains(svg, "<a1>") {
+	if svg := string(c.SVG()); !strings.Contains(svg, "Packet loss: not recorded") || strings.Contains(svg, "<a1>") {
 		t.Error(svg)
 	}
 }
 
 // TestHeldAnswers: a gap without loss is a wait, and shows in the smoke. One that lost probes have made does not.
 func TestHeldAnswers(t *testing.T) {
-	for lost, want := range []string{"Round trip, up to 2.50 s", "Round trip, up to 1.0 ms"} {
+	for lost, want := range []string{"Round-trip time, up to 2.50 s", "Round-trip time, up to 1.0 ms"} {
 		c := measured(rand.New(rand.NewPCG(1, 1)), 4, func(int) (float64, float64) { return 0, 0 })
 		c.Points[2].WorstGap, c.Points[2].Lost = format.Seconds(2500*time.Millisecond), uint64(lost)
 
@@ -90,10 +90,10 @@ func TestSilenceIsNotHealthy(t *testing.T) {
 	const second = format.Seconds(time.Second)
 
 	for want, point := range map[string]history.Point{
-		"Loss: 100 % for 12 s":     {Lost: 240, WorstGap: 12 * second, Down: 12 * second},
-		"Loss: 100 % for 300 ms":   {Lost: 6, WorstGap: 3 * second / 10, Down: 3 * second / 10},
-		"Loss: no answer for 12 s": {Lost: 240, WorstGap: 12 * second},
-		"Loss: up to 0.50 %":       {Lost: 3, WorstGap: second / 5},
+		"Packet loss: 100 % for 12 s":     {Lost: 240, WorstGap: 12 * second, Down: 12 * second},
+		"Packet loss: 100 % for 300 ms":   {Lost: 6, WorstGap: 3 * second / 10, Down: 3 * second / 10},
+		"Packet loss: no answer for 12 s": {Lost: 240, WorstGap: 12 * second},
+		"Packet loss: up to 0.50 %":       {Lost: 3, WorstGap: second / 5},
 	} {
 		point.At, point.Length, point.Sent, point.HasPeriods = begin, 15*second, 300, true
 		point.Median, point.P99 = second/1000, second/1000
