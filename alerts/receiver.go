@@ -135,7 +135,7 @@ func (r *Receiver) load() {
 	}
 	var m Memory
 	if err := r.config.Load(&m); err != nil {
-		r.config.Log.Warn().Err(err).Str("receiver", r.Name()).Msg("the record of sent messages was lost: some may be sent again")
+		r.config.Log.Warn().Err(err).Str("receiver", r.Name()).Msg("the list of sent notifications was lost: some may be sent again")
 	}
 	m.notAfter(time.Now())
 	r.mu.Lock()
@@ -176,18 +176,18 @@ func (r *Receiver) send(ctx context.Context, d due) {
 	log := r.config.Log.With().Str("receiver", r.Name()).Str("incident", d.Key).Stringer("reason", d.Reason).Stringer("severity", d.Severity).Logger()
 	switch {
 	case err != nil:
-		log.Warn().Err(err).Msg("message not delivered, will retry")
+		log.Warn().Err(err).Msg("notification not delivered, will retry")
 	case receipt.Skipped:
-		log.Info().Str("detail", receipt.Detail).Msg("message not wanted by the receiver")
+		log.Info().Str("detail", receipt.Detail).Msg("notification not wanted by the receiver")
 	case receipt.HandedOver:
-		log.Info().Str("detail", receipt.Detail).Msg("message handed over; its delivery is not confirmed")
+		log.Info().Str("detail", receipt.Detail).Msg("notification handed over; its delivery is not confirmed")
 	case receipt.Detail != "":
-		log.Info().Str("detail", receipt.Detail).Msg("message delivered")
+		log.Info().Str("detail", receipt.Detail).Msg("notification delivered")
 	default:
-		log.Info().Msg("message delivered")
+		log.Info().Msg("notification delivered")
 	}
 	if err == nil && receipt.Failures != "" {
-		log.Warn().Str("error", receipt.Failures).Msg("message did not reach every recipient")
+		log.Warn().Str("error", receipt.Failures).Msg("notification did not reach every recipient")
 	}
 }
 
@@ -269,7 +269,7 @@ func (r *Receiver) save() {
 		}
 		err := r.config.Save(m)
 		if err != nil && again == nil {
-			r.config.Log.Warn().Err(err).Str("receiver", r.Name()).Msg("cannot save which messages were sent: some may be sent again after a restart")
+			r.config.Log.Warn().Err(err).Str("receiver", r.Name()).Msg("cannot save which notifications were sent: some may be sent again after a restart")
 		}
 		again = nil
 		if err != nil {

@@ -158,7 +158,7 @@ func (s *stream) follow(now time.Time, d outage.Danger, cause string) {
 
 	entry.Alarm, entry.PartOf = entry.Alarm.After(&s.outage), ""
 	if entry.Alarm.Summary = nil; !entry.Alarm.Lasts() && !d.Near {
-		entry.Alarm.Summary = []format.Text{format.TextOf("the cluster is whole again")}
+		entry.Alarm.Summary = []format.Text{format.TextOf("the membership is complete again")}
 	}
 	s.open[entry.Key] = entry
 }

@@ -30,7 +30,7 @@ func (i *Incident) StoreReset(now time.Time, r outage.Reset) {
 	switch {
 	case r.State == old.State || r.State == outage.ResetExpected:
 	case r.State == outage.ResetCertain:
-		i.note(now, EventResetCertain, "the fence of "+r.Name+" can no longer be prevented")
+		i.note(now, EventResetCertain, "the fencing of "+r.Name+" can no longer be prevented")
 	default:
 		i.note(now, EventResetOutcome, r.Outcome())
 	}

@@ -45,7 +45,7 @@ func (i *Incident) outlast(e *Evidence) {
 
 	if i.Severity == OK {
 		i.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool { return x.Kind == EventSeverity && x.At.Equal(e.Now) })
-		i.note(e.Now, EventOutlasts, "no more messages are sent about it, but the fault has not ended")
+		i.note(e.Now, EventOutlasts, "no more notifications are sent about it, but the fault has not ended")
 	}
 	i.Severity = OK
 }

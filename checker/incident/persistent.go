@@ -151,10 +151,10 @@ func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 	i.Tolerated = ofLine && i.Line.Judged() && i.Verdict.ActiveLevel == policy.Noted && !i.LineWasRise()
 
 	if i.Tolerated && wasSteady {
-		i.note(now, EventTolerated, "Corosync tolerates the line")
+		i.note(now, EventTolerated, "Corosync tolerates the fault")
 	}
 	if i.Steady && i.Verdict.Tuned.Equal(now) && policy.WorseBy*forecast.PerHour <= before.PerHour {
-		i.note(now, EventTolerated, "Corosync tolerates the line better")
+		i.note(now, EventTolerated, "Corosync tolerates the fault better")
 		i.Helped = now
 	}
 

@@ -28,6 +28,6 @@ func (i *Incident) noteRemoval(e *Evidence) {
 
 	if gone && !costly && i.Removed.IsZero() {
 		i.Removed = e.Now
-		i.note(e.Now, EventRemoved, "its place is no longer in corosync.conf")
+		i.note(e.Now, EventRemoved, "its node or link is no longer in corosync.conf")
 	}
 }

@@ -54,7 +54,7 @@ func (i *Incident) wake(now time.Time, place Place, cause Cause, since time.Time
 
 	// The timeline keeps only the newest return.
 	i.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool { return x.Kind == EventReturned })
-	i.note(i.Returned, EventReturned, "it has come back")
+	i.note(i.Returned, EventReturned, "the fault has recurred")
 
 	i.setPlace(place, nil)
 	i.Cause, i.Evidence = cause, map[Cause]format.Seconds{}

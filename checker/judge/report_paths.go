@@ -101,7 +101,7 @@ func reason(p *facts.Path) string {
 	case facts.PortClosed:
 		return "its agent is not running: port closed"
 	case facts.KnetContradict:
-		return "no answer, but knet has the link up"
+		return "no answer, but knet reports the link as up"
 	}
 	return "no answer"
 }
@@ -110,10 +110,10 @@ func reason(p *facts.Path) string {
 func flaws(p *facts.Path) string {
 	var notes []string
 	if p.Queue.Full() {
-		notes = append(notes, "packets wait")
+		notes = append(notes, "high latency")
 	}
 	if p.Loss.Matters() {
-		notes = append(notes, "loss")
+		notes = append(notes, "packet loss")
 	}
 	if p.Counted != "" {
 		notes = append(notes, p.Counted)
@@ -122,7 +122,7 @@ func flaws(p *facts.Path) string {
 		notes = append(notes, flows)
 	}
 	if w := facts.SummaryWindow(&p.Obs.Summary, time.Minute); w != nil && w.Reordered >= 3 {
-		notes = append(notes, fmt.Sprintf("%d packets in a minute were overtaken by later ones", w.Reordered))
+		notes = append(notes, fmt.Sprintf("%d packets in a minute arrived out of order", w.Reordered))
 	}
 	return strings.Join(notes, "; ")
 }

@@ -15,7 +15,7 @@ func buildProxmoxView(f *facts.Facts) *checker.ProxmoxView {
 	case f.In.FollowsProxmox:
 		view := &checker.ProxmoxView{HAVersion: pve.HAVersion, Missing: pve.Missing(f.Now)}
 		if slices.ContainsFunc(f.Health.Waits, foundOld) {
-			const text = "the status of a daemon of HA is old, or the clock of its node is wrong"
+			const text = "the status of an HA daemon is outdated, or the clock of its node is wrong"
 			view.Missing = append(view.Missing, proxmox.Missing{Topic: proxmox.TopicHA, Text: text})
 		}
 

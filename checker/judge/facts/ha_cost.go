@@ -38,7 +38,7 @@ func (m *haState) addResets(o *checker.Outcome, f *Facts, fences []nodeFence) {
 		return !slices.ContainsFunc(fences, func(x nodeFence) bool { return x.out.Node == n.Name && x.out.Armed == checker.Yes })
 	})
 	if len(armed) > 0 {
-		o.SetEffect(format.Textf("%s; without quorum, %s would be fenced about a minute after the cut", o.Effect, checker.ListAllNodes(armed)))
+		o.SetEffect(format.Textf("%s; without quorum, %s would be fenced about a minute after losing contact", o.Effect, checker.ListAllNodes(armed)))
 	}
 }
 

@@ -55,7 +55,7 @@ func tangleText(f *Facts, d Division) format.Text {
 	if more := len(d.deadPairs) - 1; more > 0 {
 		text.Addf(" (nor can %d more %s)", more, format.Plural(more, "pair", "pairs"))
 	}
-	text.Addf(", but other nodes reach both, so the ring cannot agree: it will re-form again and again, and may expel any of them")
+	text.Addf(", but other nodes reach both, so they cannot agree on a membership: the ring will keep re-forming, and may exclude any of them")
 	return text
 }
 
@@ -349,7 +349,7 @@ func farPartition(f *Facts, d Division, s Side, near []checker.Partition) checke
 	} else if hearsNobody(f, d) && len(s.Nodes) > 1 && p.Quorate {
 		// A dead switch looks the same from here as a fault of this node's own cable, and then no node has quorum.
 		p.Basis, p.Quorate = checker.BasisUnknown, false
-		p.Reason = "this node hears no other node, so it cannot tell whether they still reach each other"
+		p.Reason = "this node reaches no other node, so it cannot tell whether they still reach each other"
 	}
 	p.Apart = s.apart
 	return p

@@ -44,7 +44,7 @@ func statusOfProspect(p *whatif.Prospect, oneLinkAccepted, guestsSurvive bool) p
 
 	switch p.Unchanged.Doubt {
 	case whatif.DoubtRing:
-		return status(checker.AtRisk, checker.ReasonDeadPair, p.Danger, "the next change of the membership may expel a node")
+		return status(checker.AtRisk, checker.ReasonDeadPair, p.Danger, "the next membership change may exclude a node")
 	case whatif.DoubtFailing:
 		costly := func(f checker.NextFailure) bool {
 			return f.Failing && f.Now.MayFail != checker.Yes && f.Now.Doubt != whatif.DoubtFailing
@@ -103,7 +103,7 @@ func firstFaults(faults []string) string {
 func ifFails(f *checker.NextFailure) string {
 	text := fmt.Sprintf("if %s fails, %s", format.Element(f.Name), f.Now.Text)
 	if f.Now.Guests > 0 {
-		text += fmt.Sprintf("; %d %s down", f.Now.Guests, format.Plural(f.Now.Guests, "guest goes", "guests go"))
+		text += "; " + format.Count(f.Now.Guests, "guest") + " will go down"
 	}
 
 	return text

@@ -22,7 +22,7 @@ func TestRedactDeviceHost(t *testing.T) {
 		"fd00:acbe::77":        {"acbe"},
 	} {
 		d := document(t, checkertest.Split, 3, 1)
-		title := format.Textf("no node reaches the QDevice %s; that leaves the cluster with 3 of 4 votes", host)
+		title := format.Textf("no node can reach the QDevice %s; this leaves the cluster with 3 of 4 votes", host)
 
 		r := d.Report
 		r.Device = &checker.Device{Host: host, Algorithm: "ffsplit", Votes: 1}

@@ -31,10 +31,10 @@ func TestWhatIf(t *testing.T) {
 	for query, want := range map[string][]string{
 		"":                             {"<h1>NEEDS A CHANGE. The cluster has weak points.</h1>", "<b>site a</b>: NO QUORUM", "<b>a QDevice at a separate site</b>: fixes", `href="whatif?fail=site&#43;b"`},
 		"fail=site+b":                  {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 are fenced.", "CHANGE. The cluster has weak points."},
-		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings: 16 guests go down, and none restarts.", "With the changed settings: 8 guests go down; HA"},
+		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings: 16 guests will go down, and none will restart.", "With the changed settings: 8 guests will go down; HA"},
 		"token=8000":                   {`<td class="changed">8.25 s`, "The change neither adds nor fixes a weak point.", `<td class="changed">20.1 s`, "quorumwatch plan --set totem.token=8000"},
 		"device=192.0.2.9":             {"The change fixes weak points: site a, site b", `class="changed"`, "now none"},
-		"fail=node+a1":                 {"4 guests go down; HA manages 3 of them.", `href="preflight?stop=a1"`, "now 3000"},
+		"fail=node+a1":                 {"4 guests will go down; HA manages 3 of them.", `href="preflight?stop=a1"`, "now 3000"},
 		"fail=node+a1&token=15000":     {"But a failure stops the cluster for", "The change adds a weak point: long freeze."},
 		"fail=node+a1&token=30000":     {"nodes that keep quorum may be fenced, too", "<b>long freeze</b> (new)", "but see the weak point <b>long freeze</b>"},
 		"token=%3Cscript%3E":           {"&lt;script&gt;&#34; is not a number"},
@@ -150,12 +150,12 @@ func TestWhatIfReserve(t *testing.T) {
 		mark        view.Mark
 		title, says string
 	}{
-		"holds": {checker.Reserve{Holds: checker.Yes}, view.Fine, "GOOD. The cluster", "guests go down"},
+		"holds": {checker.Reserve{Holds: checker.Yes}, view.Fine, "GOOD. The cluster", "guests will go down"},
 		"fits nowhere": {
 			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "but not for all guests", "vm:104 cannot restart on another node",
 		},
 		"a storage fails too": {
-			checker.Reserve{Holds: checker.No, Hanging: 3}, view.Warning, "but not for all guests", "3 guests on the other nodes hang",
+			checker.Reserve{Holds: checker.No, Hanging: 3}, view.Warning, "but not for all guests", "3 guests on the other nodes will hang",
 		},
 		"a storage somewhere": {
 			checker.Reserve{Unexamined: []placement.Reason{placement.Unplaced}, Unplaced: []string{"nas"}},

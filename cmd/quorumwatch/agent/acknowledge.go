@@ -144,7 +144,7 @@ func (a *acknowledgements) request(rep *checker.Report, key, reason string) erro
 	case !found:
 		return fmt.Errorf("this node has no fault with the key %q: 'quorumwatch silence' lists the keys", key)
 	case slices.ContainsFunc(rep.Incidents, cannotWait):
-		return errors.New("a lost or forced quorum and a countdown to a fence cannot be acknowledged: 'quorumwatch status' says what to do")
+		return errors.New("a lost or forced quorum and a fencing countdown cannot be acknowledged: 'quorumwatch status' says what to do")
 	case reason == "" || len(reason) > mesh.MaxAckReason:
 		return fmt.Errorf("an acknowledgement needs a reason of at most %d bytes", mesh.MaxAckReason)
 	case len(key) > mesh.MaxAckKey:

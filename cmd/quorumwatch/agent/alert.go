@@ -170,11 +170,11 @@ func newReceiverMetrics(n *notifier) prometheus.Collector {
 	return &receiverMetrics{
 		notifier: n,
 		total: prometheus.NewDesc("quorumwatch_notifications_total",
-			"Messages that this node sent to a receiver: delivered, handed over without a confirmation, or failed and retried.", []string{"receiver", "result"}, nil),
+			"Notifications that this node sent to a receiver: delivered, handed over without a confirmation, or failed and retried.", []string{"receiver", "result"}, nil),
 		pending: prometheus.NewDesc("quorumwatch_notifications_pending",
-			"Messages that a receiver has yet to get, from any node.", []string{"receiver"}, nil),
+			"Notifications that are still pending for a receiver, from any node.", []string{"receiver"}, nil),
 		retries: prometheus.NewDesc("quorumwatch_notification_retries_total",
-			"Calls to a receiver that failed and are made again.", []string{"receiver"}, nil),
+			"Failed calls to a receiver that are retried.", []string{"receiver"}, nil),
 	}
 }
 

@@ -115,7 +115,7 @@ func (c *checkpoint) extendRecord(t *trace.Trace) error {
 
 	tail, err := trace.Decode(bytes.NewReader(c.Record))
 	if err == nil && !t.Extend(tail) {
-		err = errors.New("the checkpoint does not continue the stored record")
+		err = errors.New("the checkpoint does not continue the stored history")
 	}
 	return err
 }

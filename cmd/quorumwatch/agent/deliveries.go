@@ -209,7 +209,7 @@ func (ds *deliveries) run(ctx context.Context) error {
 func (ds *deliveries) load(now time.Time) {
 	var stored storedDeliveries
 	if err := ds.state.LoadWithin(host.ReadWait, deliveriesFile, deliveriesFormat, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		ds.log.Warn().Err(err).Msg("it is unknown whether the last messages were delivered")
+		ds.log.Warn().Err(err).Msg("it is unknown whether the last notifications were delivered")
 	}
 
 	for receiver, d := range stored.Failed {

@@ -59,7 +59,7 @@ func (w *world) expectLapse(text string, want bool, nodes ...uint32) {
 	}
 }
 
-const failedLine = "The last message to webhook inbox has failed"
+const failedLine = "The last notification to webhook inbox has failed"
 
 func (w *world) cutOffBriefly(node uint32) {
 	w.SetNetwork([]scenario.Failure{w.layout.Isolate([]uint32{node})})

@@ -99,7 +99,7 @@ func TestEachDeviceFaultIsOneIncident(t *testing.T) {
 	}{
 		{
 			name: "all", nodes: "a1 a2 b1 b2", fault: cut, key: "device", lost: true, advice: "start the host",
-			title: "no node reaches the QDevice 10.99.0.1; that leaves the cluster with 4 of 5 votes, 3 needed",
+			title: "no node can reach the QDevice 10.99.0.1; this leaves the cluster with 4 of 5 votes, 3 needed",
 		},
 		{
 			name: "site", nodes: "a1 a2", fault: cut, key: "device", lost: true, advice: "from site a",
@@ -108,7 +108,7 @@ func TestEachDeviceFaultIsOneIncident(t *testing.T) {
 		{name: "node", nodes: "b2", fault: cut, key: "device", lost: true, title: "b2 cannot reach", advice: "from b2"},
 		{
 			name: "qnetd", nodes: "a1 a2 b1 b2", fault: func(s *sim.Cluster, _ uint32) { s.StopQnetd() },
-			key: "device", lost: true, title: "corosync-qnetd does not listen", advice: "restart corosync-qnetd",
+			key: "device", lost: true, title: "corosync-qnetd is not listening", advice: "restart corosync-qnetd",
 		},
 		{
 			name: "daemon", nodes: "a2", fault: (*sim.Cluster).KillQdevice,
@@ -344,8 +344,8 @@ func TestDeadDeviceClosesAsThat(t *testing.T) {
 			if len(past) != 1 || len(past[0].Place.Side) != 4 || len(past[0].Fault.Where.Nodes) != 4 {
 				t.Fatalf("%s had %+v", name, past)
 			}
-			wantWords(t, past[0].Title.String(), "no node reached the QDevice")
-			wantWords(t, past[0].Fault.Past.String(), "no node reached the QDevice")
+			wantWords(t, past[0].Title.String(), "no node could reach the QDevice")
+			wantWords(t, past[0].Fault.Past.String(), "no node could reach the QDevice")
 		}
 	})
 }

@@ -129,7 +129,7 @@ func faultTests() []faultTest {
 		{
 			name: "a full queue", quick: true, links: 1, lasts: 20 * time.Second, end: calm,
 			begin: between("a1 a2 b1 w1", "b2", simnet.Link{Delay: 100 * time.Millisecond, Loss: 0.04}),
-			want:  map[string]string{"4": "delay"}, says: "delayed packets: they waited up to 200 ms",
+			want:  map[string]string{"4": "delay"}, says: "had high latency: packets waited up to 200 ms",
 		},
 		{
 			name: "loss and jitter are no queue", links: 1, lasts: 20 * time.Second, end: calm,

@@ -61,7 +61,7 @@ func TestGuestsWaitForHA(t *testing.T) {
 
 				w.idle(20 * time.Second)
 				sent := w.sentSince(running.Add(-10 * time.Second))
-				if len(sent) != 1 || !strings.Contains(strings.Split(sent[0].Text, "\n")[0], "guests run again") {
+				if len(sent) != 1 || !strings.Contains(strings.Split(sent[0].Text, "\n")[0], "guests are running again") {
 					t.Errorf("the guests run since %v, and the messages are %v", running, sent)
 				}
 				if s := w.Report(1).Standing; strings.Contains(s.Headline.String(), "wait") {

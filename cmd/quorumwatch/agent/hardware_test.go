@@ -178,12 +178,12 @@ func TestFaultyPorts(t *testing.T) {
 			state         checker.Safety
 			title         string
 		}{
-			{"plain", "slow", checker.Safe, "port eno4 on a1 has fallen from 1000 to 100 Mbit/s"},
+			{"plain", "slow", checker.Safe, "port eno4 on a1 has dropped from 1000 to 100 Mbit/s"},
 			{"plain", "half_duplex", checker.Safe, "port eno4 on a1 runs at half duplex"},
-			{"backup", "pull eno2", checker.Safe, "port eno2 of bond0 on a1 is down; one more cable takes link 0 down"},
+			{"backup", "pull eno2", checker.Safe, "port eno2 of bond0 on a1 is down; if one more cable fails, link 0 will go down"},
 			{"backup", "pull eno1", checker.Safe, "port eno1 of bond0 on a1 is down"},
 			{"lacp", "outside", checker.Safe, "port eno2 of bond0 on a1 is outside the LACP aggregate"},
-			{"ovs_bond", "outside", checker.AtRisk, "aggregate; one more cable cuts a1 off"},
+			{"ovs_bond", "outside", checker.AtRisk, "aggregate; if one more cable fails, a1 will be cut off"},
 		} {
 			hosts.show(1, machine.Recorded(t, tt.layout).After(t, tt.event))
 			w.Sleep(2 * time.Second)

@@ -51,7 +51,7 @@ func wantWords(t *testing.T, text string, words ...string) {
 var linkDown = simnet.Link{Down: true}
 
 func TestOffOrCutOff(t *testing.T) {
-	unknown := []string{"Check the power of b1 and b2", "!still run", "!runs, but"}
+	unknown := []string{"Check the power of b1 and b2", "!still running", "!running, but"}
 
 	for name, tt := range map[string]struct {
 		network     func(*simulation.ManagementPath)
@@ -59,13 +59,13 @@ func TestOffOrCutOff(t *testing.T) {
 	}{
 		"they answer": {
 			func(*simulation.ManagementPath) {},
-			[]string{"lost contact with site b, which still runs", "b1 and b2 still run", "!power"},
-			[]string{"site b runs, but is cut off", "repair the network between sites a and b", "!power", "!down or"},
+			[]string{"lost contact with site b, which is still running", "b1 and b2 are still running", "!power"},
+			[]string{"site b is running, but is cut off", "repair the network between sites a and b", "!power", "!down or"},
 		},
 		"one answers": {
 			func(p *simulation.ManagementPath) { p.Node %= 4 },
-			[]string{"b1 still runs", "check the power of b2", "!which still runs"},
-			[]string{"b1 runs, but is cut off, and b2 is down or cut off", "check the power of b2"},
+			[]string{"b1 is still running", "check the power of b2", "!which is still running"},
+			[]string{"b1 is running, but is cut off, and b2 is down or cut off", "check the power of b2"},
 		},
 		"none answers":     {func(p *simulation.ManagementPath) { p.Node = 0 }, unknown, unknown},
 		"a router rejects": {func(p *simulation.ManagementPath) { p.Rejected = true }, unknown, unknown},
@@ -103,7 +103,7 @@ func TestAnswerExpires(t *testing.T) {
 		if in := w.Report(1).Standing.Instruction; in.Action != incident.ActionRepair || len(in.Running) != 2 {
 			t.Errorf("the instruction is %+v", in)
 		}
-		wantWords(t, w.says(3), "a1 and a2 still run", "!power", "pvecm expected")
+		wantWords(t, w.says(3), "a1 and a2 are still running", "!power", "pvecm expected")
 
 		w.Driver.Do(func(s *sim.Cluster) { s.PowerOff(3); s.PowerOff(4) })
 		w.lines(3*time.Second, linkDown)

@@ -239,10 +239,10 @@ func (pl *planner) useKey(p *plan) {
 	switch old := valueOf(&pl.keyErr); {
 	case err == nil && old != "":
 		pl.keyErr.Store(nil)
-		pl.log.Info().Msg("the key for probes is valid again")
+		pl.log.Info().Msg("the probe key is valid again")
 	case err != nil && old != err.Error():
 		pl.keyErr.Store(new(err.Error()))
-		pl.log.Error().Err(err).Msg("the key for probes cannot be used")
+		pl.log.Error().Err(err).Msg("the probe key cannot be used")
 	}
 }
 

@@ -160,7 +160,7 @@ func TestLongerRoute(t *testing.T) {
 		}
 
 		c.pass(10 * time.Second)
-		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "delays packets: they wait 300 ms") {
+		if r := c.nodes["a1"].Report(); !strings.Contains(timelines(r), "has high latency: packets wait 300 ms") {
 			t.Errorf("no queue:\n%s", timelines(r))
 		}
 	})
@@ -227,7 +227,7 @@ func (q queueCourse) run(t *testing.T) {
 		c.pass(q.depth)
 		for name, n := range c.nodes {
 			for _, i := range n.Report().Incidents {
-				if i.Queue.Full() || strings.Contains(i.Title.String(), "is full") {
+				if i.Queue.Full() || strings.Contains(i.Title.String(), "is congested") {
 					t.Errorf("%s after the end: %s", name, i.Title)
 				}
 			}
@@ -257,9 +257,9 @@ func (q queueCourse) judge(r *checker.Report, since time.Duration) string {
 		return fmt.Sprintf("%d incidents", len(r.Incidents))
 	}
 
-	key, says := "3", "the network between sites a and b is full"
+	key, says := "3", "the network between sites a and b is congested"
 	if q.atPort {
-		key, says = "2", "a2's port ens1.7 is full"
+		key, says = "2", "a2's port ens1.7 is congested"
 	}
 
 	i := &r.Incidents[0]

@@ -49,7 +49,7 @@ func (ms *memoryStore) readRecord() (record *trace.Trace) {
 	}
 
 	if !errors.Is(err, fs.ErrNotExist) {
-		ms.log.Warn().Err(err).Msg("the record of the previous run was lost")
+		ms.log.Warn().Err(err).Msg("the saved state of the previous run was lost")
 	}
 	return nil
 }

@@ -64,14 +64,14 @@ func TestEmergencyStep(t *testing.T) {
 			w.idle(time.Second)
 			w.expectStatus("Not safe")
 		}
-		w.expectStatus("sets emergency timers on b2,", "for n in b2=")
+		w.expectStatus("set emergency timers on b2.", "for n in b2=")
 
 		w.paste()
 		w.lines(6*time.Second, jittery(0.15), dead)
 		set := time.Now()
 		for range 12 {
 			w.lines(4*time.Second, jittery(0.15), dead)
-			w.expectStatus(append(harmless, "Not safe", "emergency timers are set", "Last resort: disarm HA", "!cmapctl -s", "on link 0")...)
+			w.expectStatus(append(harmless, "Not safe", "emergency timers are set", "As a last resort, disarm HA", "!cmapctl -s", "on link 0")...)
 		}
 		for _, m := range w.sentSince(set) {
 			if m.Clear || strings.Contains(m.Text, "systemctl restart") {

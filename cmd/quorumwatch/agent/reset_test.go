@@ -134,7 +134,7 @@ func (r hardReset) checkHistory(w *world, known *checker.Report) {
 func (r hardReset) checkPages(w *world, known *checker.Report) {
 	path := fmt.Sprintf("/path?from=%s&to=%s", known.Node.Name, known.Paths[0].Peer.Name)
 	forbidden := map[string][]string{
-		"/month": {"never down", "No line was down", "No link had", "It had no", "Loss: none"},
+		"/month": {"never down", "No line was down", "No link had", "It had no", "Packet loss: none"},
 		path:     {">none"},
 	}
 	if known.Corosync.TokenLost > 0 {

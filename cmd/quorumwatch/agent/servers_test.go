@@ -139,11 +139,11 @@ func TestServers(t *testing.T) {
 		},
 		{
 			name: "a NAS at a site", storage: nfs, sites: map[string]string{"nas": "a"},
-			want: []string{doubt, "storage nas needs site a", "1 guest on the other nodes hangs: storage nas is at that site"},
+			want: []string{doubt, "storage nas needs site a", "1 guest on the other nodes will hang: storage nas is at that site"},
 		},
 		{
 			name: "a node", storage: nfs, onA1: true,
-			want: []string{doubt, "storage nas needs a1\n", "1 guest on the other nodes hangs: storage nas needs a1"},
+			want: []string{doubt, "storage nas needs a1\n", "1 guest on the other nodes will hang: storage nas needs a1"},
 		},
 		{
 			name: "a guest", storage: nfs, macs: map[string]string{nasAddress: guestMAC},

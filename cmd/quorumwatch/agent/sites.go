@@ -55,7 +55,7 @@ func (s *sites) step(
 	s.found = s.places.Step(now, nodes, roundTrips(now, rep))
 	if after := s.names(rep); before != after {
 		log.Info().Str("sites", after).Str("before", before).
-			Msg("sites found from round-trip times; the setting 'sites' replaces them")
+			Msg("sites detected from round-trip times; the setting 'sites' overrides them")
 	}
 }
 

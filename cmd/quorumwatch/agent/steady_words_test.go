@@ -178,13 +178,13 @@ func flawOfWords(i *checker.Incident, fault simnet.Link) string {
 	text := i.Fault.Text.String()
 
 	switch {
-	case strings.Contains(text, " full"), strings.Contains(i.Advice.String(), "fills"):
+	case strings.Contains(text, " congested"), strings.Contains(i.Advice.String(), "saturates"):
 		return "there is no load"
-	case fault.Jitter == 0 && strings.Contains(text, "jitters"):
+	case fault.Jitter == 0 && strings.Contains(text, "high jitter"):
 		return "there is no jitter"
 	case fault.Down && strings.Contains(i.Advice.String(), "a load"):
 		return "no load explains a dead link"
-	case fault.Jitter >= 300*time.Millisecond && i.Cause == incident.Delay && !strings.Contains(text, "jitters"):
+	case fault.Jitter >= 300*time.Millisecond && i.Cause == incident.Delay && !strings.Contains(text, "high jitter"):
 		return "its jitter has another name"
 	}
 	return ""

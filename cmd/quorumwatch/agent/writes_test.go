@@ -111,7 +111,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 		const paged = "all four nodes may be fenced: link 1 is down, and link 0 between sites a and b is too unreliable for HA"
 		w.lines(6*time.Second, jittery(0.12), simnet.Link{Down: true})
 		w.everyNodeHas(checker.NotSafe, paged)
-		if m := w.sent("All four nodes may be fenced\nLink 1 is down, and link 0 between sites a and b is too unreliable for HA."); m == nil || !m.Critical || !strings.Contains(m.Text, "At once, repair link 1") || strings.Contains(m.Text, "cmapctl") {
+		if m := w.sent("All four nodes may be fenced\nLink 1 is down, and link 0 between sites a and b is too unreliable for HA."); m == nil || !m.Critical || !strings.Contains(m.Text, "Immediately repair link 1") || strings.Contains(m.Text, "cmapctl") {
 			t.Errorf("the page is %+v", m)
 		}
 

@@ -69,7 +69,7 @@ func TestWorstLine(t *testing.T) {
 	wantIn(t, page,
 		"The worst line is link 0 to site b: it lost 2.4 % of its packets at worst, on "+date(25)+" between 02:00 and 03:00.",
 		"<h3>Link 0 to a2 (a1 to a2)</h3><p>It lost 0.30 % of its packets at worst, on "+date(14)+" between 02:00 and 03:00",
-		"Loss: up to 2.4 %", "Loss: up to 0.30 %, and 100 % for 25 s",
+		"Packet loss: up to 2.4 %", "Packet loss: up to 0.30 %, and 100 % for 25 s",
 		"carried nothing for 25 s on "+date(20)+" at 02:00",
 		"took 400 ms for a round trip on "+date(8)+" between 02:00 and 03:00",
 	)

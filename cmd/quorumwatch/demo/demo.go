@@ -203,7 +203,7 @@ func (d *Demo) Run(ctx context.Context) error {
 	if d.stage.month {
 		for _, n := range d.cluster.Conf().Nodes {
 			if err := d.inventMonth(n); err != nil {
-				return fmt.Errorf("filling the month: %w", err)
+				return fmt.Errorf("generating the 30-day history: %w", err)
 			}
 		}
 	}

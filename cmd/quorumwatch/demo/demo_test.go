@@ -61,7 +61,7 @@ func TestStory(t *testing.T) {
 		if err := errors.Join(<-ended, <-shown); err != nil {
 			t.Error(err)
 		}
-		for _, want := range []string{"-------- site b's first link fails", "critical", "site b", "b1 and b2 will be fenced: 14 guests go down", "HA restarts 10 guests"} {
+		for _, want := range []string{"-------- site b's first link fails", "critical", "site b", "b1 and b2 will be fenced: 14 guests will go down", "HA will restart 10 guests"} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("the lines lack %q:\n%s", want, out.String())
 			}

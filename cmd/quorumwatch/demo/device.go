@@ -23,10 +23,10 @@ func deviceScenes() script {
 	dead := [2]simnet.Link{{Down: true}, {Down: true}}
 
 	return script{
-		{text: "all is well: two sites, and a QDevice at a third place"},
+		{text: "the cluster is healthy: two sites, and a QDevice at a third location"},
 		{after: 15 * time.Second, text: "site a loses its path to the QDevice; Corosync notices up to 16 s later", deviceLost: siteA},
-		{after: 45 * time.Second, text: "the lines between the sites fail: the device gives its vote to site b", deviceLost: siteA, links: dead},
-		{after: 70 * time.Second, text: "the lines between the sites are back", deviceLost: siteA},
+		{after: 45 * time.Second, text: "the links between the sites fail: the QDevice gives its vote to site b", deviceLost: siteA, links: dead},
+		{after: 70 * time.Second, text: "the links between the sites are back", deviceLost: siteA},
 		{after: 90 * time.Second, text: "site a reaches the QDevice again"},
 	}
 }

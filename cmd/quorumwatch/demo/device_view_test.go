@@ -73,7 +73,7 @@ func TestDeviceLines(t *testing.T) {
 			at   time.Duration
 			want string
 		}{
-			{14 * time.Second, "✓ QDevice 10.20.3.1 for all nodes: connected, with its vote (6.0 ms from here, 0 % of the round trips lost)\n"},
+			{14 * time.Second, "✓ QDevice 10.20.3.1 for all nodes: connected, with its vote (round-trip time 6.0 ms from this node, 0 % of the probes lost)\n"},
 			{40 * time.Second, lost + "✓ QDevice 10.20.3.1 for b1 and b2: connected, with its vote\n"},
 			{65 * time.Second, lost + "? QDevice 10.20.3.1 for b1 and b2: unknown\n"},
 		} {

@@ -58,7 +58,7 @@ func (in *inbox) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Refresh", "5")
 
-	fmt.Fprint(w, "The messages that the agents have sent, the newest first.\n")
+	fmt.Fprint(w, "The notifications that the agents have sent, newest first.\n")
 	for _, text := range slices.Backward(in.all()) {
 		fmt.Fprint(w, "\n", text)
 	}

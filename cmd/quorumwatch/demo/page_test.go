@@ -18,7 +18,7 @@ func TestPage(t *testing.T) {
 			path string
 			want []string
 		}{
-			{14, "/", []string{">✓ Safe – demo<", "<b>Demo:</b> All is well", "In 1 s: site a loses", `href="/nodes/b1/"`}},
+			{14, "/", []string{">✓ Safe – demo<", "<b>Demo:</b> The cluster is healthy", "In 1 s: site a loses", `href="/nodes/b1/"`}},
 			{14, "/preflight?device=stop", []string{"You can stop the QDevice"}},
 			{14, "/preflight?stop=a9", []string{"No node is named"}},
 			{14, "/preflight?from=a&to=a", []string{"There is no answer."}},
@@ -27,7 +27,7 @@ func TestPage(t *testing.T) {
 			{40, "/", []string{">! At risk – demo<", "no answer"}},
 			{40, "/part/whatif?device=192.0.2.77", []string{"CHANGE. The changed cluster", "Repair this first", "the vote of the QDevice"}},
 			{40, "/preflight?site=b", []string{"NO: Do not stop site b.", "Repair first", `href="incident/`}},
-			{65, "/", []string{">✕ Not safe – demo<", `class="site lost"`, `class="site unheard"`, "From the cut to the fence"}},
+			{65, "/", []string{">✕ Not safe – demo<", `class="site lost"`, `class="site unheard"`, "From the network partition to fencing"}},
 			{65, "/nodes/b1/", []string{"seen by <b>b1</b>", `href="/nodes/a1/"`, "<b>Has quorum:</b> <span>3 of 5 votes"}},
 		} {
 			time.Sleep(step.at*time.Second - time.Since(d.cluster.Start))

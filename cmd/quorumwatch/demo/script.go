@@ -30,10 +30,10 @@ func scenes() script {
 	healthy, dead := simnet.Link{}, simnet.Link{Down: true}
 	impaired := simnet.Link{Loss: 0.02, Jitter: 12 * time.Millisecond}
 	return script{
-		{text: "all is well: two links between three sites", links: [2]simnet.Link{healthy, healthy}},
-		{after: 20 * time.Second, text: "site b's first link degrades: 2 % loss, 12 ms of jitter", links: [2]simnet.Link{impaired, healthy}},
+		{text: "the cluster is healthy: two links between three sites", links: [2]simnet.Link{healthy, healthy}},
+		{after: 20 * time.Second, text: "site b's first link degrades: 2 % packet loss, 12 ms of jitter", links: [2]simnet.Link{impaired, healthy}},
 		{after: 45 * time.Second, text: "site b's first link fails; Corosync uses the second one", links: [2]simnet.Link{dead, healthy}},
-		{after: 65 * time.Second, text: "the second link degrades slowly, without a fallback: the margin shrinks", links: [2]simnet.Link{dead, healthy}, finalLoss: 0.04},
+		{after: 65 * time.Second, text: "the second link degrades slowly, with no backup link: the margin shrinks", links: [2]simnet.Link{dead, healthy}, finalLoss: 0.04},
 		{after: 120 * time.Second, text: "the second link fails: site b is cut off", links: [2]simnet.Link{dead, dead}},
 		{after: 140 * time.Second, text: "the second link is back", links: [2]simnet.Link{dead, healthy}},
 		{after: 155 * time.Second, text: "the first link is back", links: [2]simnet.Link{healthy, healthy}},

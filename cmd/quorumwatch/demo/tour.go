@@ -34,11 +34,11 @@ func sitesPlot() plot {
 	return plot{
 		cutOff: []string{"pve3", "pve4"},
 		cut:    "the network to site south fails",
-		back:   "the line is back, before pve3 and pve4 are fenced",
+		back:   "the network is back, before pve3 and pve4 are fenced",
 
 		lossy:    []string{"pve5"},
 		loses:    "the network to site witness begins to lose 1 % of the packets",
-		repaired: "the provider repairs the line",
+		repaired: "the provider repairs the link",
 	}
 }
 
@@ -72,11 +72,11 @@ func (p plot) steps() []step {
 	lossy := steady(p.lossy, simnet.Link{Loss: 0.01})
 
 	return []step{
-		{text: "all is well. The last 30 days are invented; the agents measure everything from now on", stays: 20 * time.Second},
+		{text: "the cluster is healthy. The last 30 days are sample data; the agents measure everything from now on", stays: 20 * time.Second},
 		{text: p.cut, fault: dead, stays: 25 * time.Second},
 		{text: p.back, until: (*Demo).isSafe, stays: 10 * time.Second},
 		{text: p.loses, fault: lossy, until: (*Demo).knowsSteadyLoss, stays: 30 * time.Second},
-		{text: p.repaired + ". The tour is over, and the Month has its incidents"},
+		{text: p.repaired + ". The tour is over, and the 30-day report shows its incidents"},
 	}
 }
 

@@ -38,9 +38,9 @@ func worseningSteps() []step {
 	healthy, dead := simnet.Link{}, simnet.Link{Down: true}
 
 	return []step{
-		{text: "all is well. In their first minute the agents learn the usual round trips", stays: healthyFor},
+		{text: "the cluster is healthy. In their first minute the agents learn the normal latency", stays: healthyFor},
 		{
-			text:  "link 0 to site b jitters more and more; the agents warn after about two minutes",
+			text:  "the jitter on link 0 to site b keeps rising; the agents alert after about two minutes",
 			fault: badLine(0, healthy), until: (*Demo).hasWarned, stays: 20 * time.Second,
 		},
 		{
@@ -48,7 +48,7 @@ func worseningSteps() []step {
 			fault: badLine(worstLoss, healthy), until: (*Demo).foreseesFence, stays: 30 * time.Second,
 		},
 		{
-			text:  "link 1 to site b fails, and only the bad link is left",
+			text:  "link 1 to site b fails, and only the degraded link is left",
 			fault: badLine(worstLoss, dead), until: (*Demo).hasPaged, stays: 15 * time.Second,
 		},
 		{
@@ -56,7 +56,7 @@ func worseningSteps() []step {
 			fault: badLine(worstLoss, healthy), stays: 30 * time.Second,
 		},
 		{text: "the provider repairs link 0; the agents wait to see whether that lasts", until: (*Demo).isSafe, stays: 10 * time.Second},
-		{text: "the tour is over, and the Month has its incidents"},
+		{text: "the tour is over, and the 30-day report shows its incidents"},
 	}
 }
 

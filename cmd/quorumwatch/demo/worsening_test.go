@@ -41,8 +41,8 @@ var sights = []sight{
 	},
 	{
 		ends:  checker.NotSafe,
-		shows: []string{"Not safe. a1, a2, b1 and b2 may be fenced: link 1 is down", "At once, repair link 1", "Last resort", "corosync-cmapctl"},
-		sends: []string{"[critical] demo: a1, a2, b1 and b2 may be fenced", "At once, repair link 1"},
+		shows: []string{"Not safe. a1, a2, b1 and b2 may be fenced: link 1 is down", "Immediately repair link 1", "Last resort", "corosync-cmapctl"},
+		sends: []string{"[critical] demo: a1, a2, b1 and b2 may be fenced", "Immediately repair link 1"},
 	},
 	{ends: checker.AtRisk, shows: []string{"If " + mayBeFenced}},
 	{

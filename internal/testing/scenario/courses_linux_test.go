@@ -52,7 +52,7 @@ func slowCourses() []course {
 				wait := min(since/15, 2*time.Second)
 				return []impair.Rule{between("queue", impair.Rule{Both: true, Delay: wait, Loss: 0.015 * wait.Seconds()})}
 			},
-			says: `delays packets(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off`,
+			says: `(delays packets|has high latency)(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off`,
 		},
 		{
 			name: "three bursts", sites: []int{3}, lasts: 90 * time.Second,
@@ -62,7 +62,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{atA1(impair.Rule{Delay: 400 * time.Millisecond, Loss: 0.02})}
 			},
-			says: `a1.* delays packets(?s:.*)[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
+			says: `a1.* (delays packets|has high latency)(?s:.*)[Ss]top or limit`, never: `[Rr]epair|drops packets`, most: 2,
 		},
 		{
 			name: "a replication", sites: []int{2, 1}, lasts: 7 * time.Minute,
@@ -72,7 +72,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", impair.Rule{Delay: 300 * time.Millisecond})}
 			},
-			says: `delays packets.*(twice|\d times)(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
+			says: `(delays packets|has high latency).*(twice|\d times)(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off`, most: 3,
 		},
 		{
 			name: "an update during a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -84,7 +84,7 @@ func slowCourses() []course {
 				{35 * time.Second, 2, labscenario.Restart},
 				{40 * time.Second, 3, labscenario.Restart},
 			},
-			says: `delays packets(?s:.*)[Ss]top or limit`, never: `delayed packets`, most: 1,
+			says: `(delays packets|has high latency)(?s:.*)[Ss]top or limit`, never: `delayed packets|had high latency`, most: 1,
 		},
 		{
 			name: "loss without an agent", sites: []int{2, 1}, lasts: 5 * time.Minute,
@@ -115,7 +115,7 @@ func slowCourses() []course {
 				return []impair.Rule{spare, between("cut", impair.Rule{Both: true, Links: []int{0}, Blackout: true})}
 			},
 			// If the change of links costs a token, link 0 gets a warning of its own.
-			says: `link 1 .*loses .* % of its packets(?s:.*)repair link 0, which has been down since`, never: `nothing passes`, most: 2,
+			says: `link 1 .*loses .* % of its packets(?s:.*)repair link 0, which has been down since`, never: `is now down|then went down`, most: 2,
 		},
 		{
 			name: "a link flaps", sites: []int{2, 1}, links: 2, lasts: 12 * time.Minute,
@@ -139,7 +139,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", queue)}
 			},
-			says: `(whole again|split is over)(?s:.*)[Ss]top or limit`, never: `ring had a fault`, lasting: `delays .*packets`,
+			says: `(complete again|split is over)(?s:.*)[Ss]top or limit`, never: `ring had a fault`, lasting: `delays .*packets|has high latency`,
 		},
 		{
 			name: "loss after a backup", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -180,7 +180,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{queue, atA1(impair.Rule{Both: true, Blackout: true})}
 			},
-			says: `whole again`, never: `critical.* full|did not split`, most: 6,
+			says: `complete again`, never: `critical.* (full|congested)|did not split`, most: 6,
 		},
 		{
 			name: "loss while a node is down", sites: []int{2, 2}, lasts: 100 * time.Second,
@@ -191,7 +191,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{dead, between("line", impair.Rule{Both: true, Loss: 0.03})}
 			},
-			says: `loses (?s:.*)Find the port`, never: `nothing passes|network of a2|setting`, most: 5,
+			says: `loses (?s:.*)Find the port`, never: `is now down|then went down|network of a2|setting`, most: 5,
 		},
 		{
 			name: "queues in turn", sites: []int{3}, lasts: 190 * time.Second,
@@ -203,7 +203,7 @@ func slowCourses() []course {
 				node := []string{"a1", "a2", "a3"}[since/(65*time.Second)]
 				return []impair.Rule{{Name: node, From: []string{node}, Inside: true, Delay: 250 * time.Millisecond}}
 			},
-			says: `a3 delays packets`, never: `critical|whole cluster`, most: 4,
+			says: `a3 (delays packets|has high latency)`, never: `critical|whole cluster`, most: 4,
 		},
 		{ // The message about the queue is an update, and waits for ten minutes.
 			name: "a backlog after a cut", sites: []int{2, 1}, lasts: 2 * time.Minute,
@@ -213,7 +213,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("queue", impair.Rule{Delay: min((since-15*time.Second)/30, 300*time.Millisecond)})}
 			},
-			says: `whole again`, never: `critical.* delay(s|ed) `, most: 6, lasting: `delays .*packets`,
+			says: `complete again`, never: `critical.* (delay(s|ed) |ha[sd] high latency)`, most: 6, lasting: `delays .*packets|has high latency`,
 		},
 		{
 			name: "loss in one direction", sites: []int{2, 2}, lasts: 50 * time.Second,
@@ -236,7 +236,7 @@ func slowCourses() []course {
 				}
 				return []impair.Rule{between("line", line)}
 			},
-			says: ` loses `, never: `cut off|and b delays`, most: 2, // A token loss a minute turns the warning into a page.
+			says: ` loses `, never: `cut off|and b (delays|has high latency)`, most: 2, // A token loss a minute turns the warning into a page.
 		},
 		{
 			name: "a filter", sites: []int{2, 1}, lasts: 25 * time.Second,

@@ -83,7 +83,7 @@ var (
 
 	// presentFault matches the verbs with which a text says that a fault lasts.
 	presentFault = regexp.MustCompile(`\b((is|are) (down|cut off|failing|not running|getting worse)|loses (up to|about|packets|the packets|\d)|` +
-		`has failed|delays|drops|cannot send|does not (answer|use)|now nothing passes|failing now)`)
+		`has (jitter and )?[\d.]+ % packet loss|has failed|has high latency|delays|drops|cannot send|does not (answer|use)|is now down|failing now)`)
 )
 
 // checkTense checks that an incident that is called over is told in the past tense. If all are over, so is the rest of
@@ -122,7 +122,7 @@ func (p *drillPlay) checkTense(r *checker.Report, headline string, list []view.T
 }
 
 // saysGoesOn matches the words that say that a fault goes on, besides those of presentFault.
-var saysGoesOn = regexp.MustCompile(`(?i)has not ended|still (loses|has|delays|broken)|last measured|Corosync tolerates`)
+var saysGoesOn = regexp.MustCompile(`(?i)has not ended|still (loses|has|delays)|remaining fault|last measured|Corosync tolerates`)
 
 // agentAway matches the note about a stopped agent, which is no fault of the cluster.
 var agentAway = regexp.MustCompile(`(?i)the agents? on [^.;]* (does|do) not answer`)

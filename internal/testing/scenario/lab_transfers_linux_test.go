@@ -41,14 +41,14 @@ func TestRealTransfers(t *testing.T) {
 
 	program := build(t)
 	for _, x := range tier.InTurn(1, []transfer{
-		{name: "small port", flows: 8, buffer: 50 * time.Millisecond, atPort: true, says: `b1's port link0 is full`},
+		{name: "small port", flows: 8, buffer: 50 * time.Millisecond, atPort: true, says: `b1's port link0 is congested`},
 		{name: "small line", flows: 16, buffer: 50 * time.Millisecond, says: `network between .* loses`},
-		{name: "medium line", flows: 2, buffer: 170 * time.Millisecond, says: `network between .* (delays packets|jitters)`},
-		{name: "deep line", flows: 4, buffer: 900 * time.Millisecond, says: `network between .* (delays packets|jitters)`},
-		{name: "tiny port", flows: 4, buffer: 12 * time.Millisecond, atPort: true, says: `b1's port link0 is full`},
-		{name: "port beside a spare", flows: 8, buffer: 300 * time.Millisecond, atPort: true, spare: true, says: `b1's port link0 is full`},
-		{name: "both ways", flows: 3, buffer: 250 * time.Millisecond, bothWays: true, says: `network between .* (delays packets|jitters)`},
-		{name: "one far flow", flows: 1, buffer: 260 * time.Millisecond, distance: 8 * time.Millisecond, says: `network between .* (delays packets|jitters)`},
+		{name: "medium line", flows: 2, buffer: 170 * time.Millisecond, says: `network between .* (delays packets|has high latency|has high jitter)`},
+		{name: "deep line", flows: 4, buffer: 900 * time.Millisecond, says: `network between .* (delays packets|has high latency|has high jitter)`},
+		{name: "tiny port", flows: 4, buffer: 12 * time.Millisecond, atPort: true, says: `b1's port link0 is congested`},
+		{name: "port beside a spare", flows: 8, buffer: 300 * time.Millisecond, atPort: true, spare: true, says: `b1's port link0 is congested`},
+		{name: "both ways", flows: 3, buffer: 250 * time.Millisecond, bothWays: true, says: `network between .* (delays packets|has high latency|has high jitter)`},
+		{name: "one far flow", flows: 1, buffer: 260 * time.Millisecond, distance: 8 * time.Millisecond, says: `network between .* (delays packets|has high latency|has high jitter)`},
 	}) {
 		t.Run(x.name, func(t *testing.T) {
 			w := newLabWorld(t, x.cluster(), program, x.line())
@@ -63,7 +63,7 @@ func TestRealTransfers(t *testing.T) {
 			stop()
 
 			t.Log(w.lab.Quality())
-			course{says: x.says + `(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off|was full|delayed packets`, most: 2}.judge(t, w.Messages(), start)
+			course{says: x.says + `(?s:.*)[Ss]top or limit`, never: `[Rr]epair|cut off|was congested|delayed packets|had high latency`, most: 2}.judge(t, w.Messages(), start)
 			w.expectEndOfTransfer(start)
 		})
 	}

@@ -101,7 +101,7 @@ func TestQueueOutOfSight(t *testing.T) {
 
 		until(end)
 		sent := p.sent()
-		if len(sent) != 1 || !strings.Contains(sent[0].Subject, "they wait") {
+		if len(sent) != 1 || !strings.Contains(sent[0].Subject, "high latency: packets wait") {
 			p.t.Errorf("the messages are %+v, want one about a full queue, which stays open", sent)
 		}
 	})

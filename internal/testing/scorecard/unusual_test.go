@@ -87,9 +87,9 @@ func TestLinesThatGetWorse(t *testing.T) {
 		toldBy time.Duration
 		says   string
 	}{
-		"jitter grows slowly": {jitter(60*s, 1, 900*s), 259 * s, `is getting worse: round trips take .* to .*, usually 8.* ms`},
-		"jitter grows":        {jitter(60*s, 6, 260*s), 180 * s, `round trip`},
-		"gaps grow":           {gaps, 160 * s, `stopped for|has gaps`},
+		"jitter grows slowly": {jitter(60*s, 1, 900*s), 259 * s, `is getting worse: round-trip time .* to .*, usually 8.* ms`},
+		"jitter grows":        {jitter(60*s, 6, 260*s), 180 * s, `round[ -]trip`},
+		"gaps grow":           {gaps, 160 * s, `was interrupted for|has interruptions`},
 		"loss grows":          {loss, 150 * s, `loses`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +161,7 @@ func playUnusualLine(t *testing.T, toItsEnd bool) {
 		}
 
 		firstMessage(p, until, begin+2*time.Minute)
-		expectIncident(checker.AtRisk, "jitters: round trips take")
+		expectIncident(checker.AtRisk, "has high jitter: round-trip time")
 		if until(restart + 15*time.Second); t.Failed() {
 			return
 		}
@@ -171,10 +171,10 @@ func playUnusualLine(t *testing.T, toItsEnd bool) {
 		}
 
 		until(steady)
-		expectIncident(checker.Safe, "are steady")
+		expectIncident(checker.Safe, "is stable")
 
 		until(end + 3*time.Minute)
-		if sent := p.sent(); len(sent) != 2 || sent[1].firing() || !strings.Contains(sent[1].Subject, "jittered") {
+		if sent := p.sent(); len(sent) != 2 || sent[1].firing() || !strings.Contains(sent[1].Subject, "had high jitter") {
 			p.t.Errorf("%d messages, want a warning and its end", len(sent))
 		}
 	})

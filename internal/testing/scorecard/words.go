@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
@@ -17,6 +16,7 @@ var (
 	shareText = regexp.MustCompile(`([\d.]+) %`)
 	countText = regexp.MustCompile(`\b(\d+) of (\d{2,})\b`)
 	timeText  = regexp.MustCompile(`\b(?:to|for|of|by|waits?) (?:about )?([\d.]+) (ms|s)\b`)
+	roundTrip = regexp.MustCompile(`round[ -]trip`)
 	fenceText = regexp.MustCompile(`(?i)(no (?:further )?node )?\b(?:may|will|would)(?: soon| probably| also)? be fenced`)
 )
 
@@ -86,7 +86,7 @@ func trueSize(f fault.Timed, m Message) (least, most float64) {
 	if f.What == fault.Queues {
 		unit = f.Wait.Seconds()
 	}
-	if f.What == fault.Queues && !f.OneWay && !f.AtPort && strings.Contains(m.Subject, "round trip") {
+	if f.What == fault.Queues && !f.OneWay && !f.AtPort && roundTrip.MatchString(m.Subject) {
 		unit *= 2
 	}
 	return unit * sum / max(count, 1), unit * most

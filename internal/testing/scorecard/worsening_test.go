@@ -79,12 +79,12 @@ func TestReferenceRule(t *testing.T) {
 
 func TestCallsFencePossible(t *testing.T) {
 	for text, want := range map[string]bool{
-		"If link 1 fails, all four nodes may be fenced":                                 true,
-		"b1 loses quorum; b1 will be fenced in 61 to 67 s":                              true,
-		"No node will be fenced, and guests keep running":                               false,
-		"all nodes keep quorum, but only over a link that loses packets":                false,
-		"if that happens again, a message follows only if a node is about to be fenced": false,
-		"no node will be fenced now; without quorum, b1 would be fenced anyway":         true,
+		"If link 1 fails, all four nodes may be fenced":                                    true,
+		"b1 loses quorum; b1 will be fenced in 61 to 67 s":                                 true,
+		"No node will be fenced, and guests keep running":                                  false,
+		"all nodes keep quorum, but only over a link that loses packets":                   false,
+		"if this happens again, you will be notified only if a node is about to be fenced": false,
+		"no node will be fenced now; without quorum, b1 would be fenced anyway":            true,
 	} {
 		if got := (Message{Status: "firing", Text: text}).callsFencePossible(); got != want {
 			t.Errorf("%q: %v", text, got)

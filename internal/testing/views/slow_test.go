@@ -85,7 +85,7 @@ func TestToleratedFault(t *testing.T) {
 	}
 
 	faults := view.NewMap(r).Sites[0].Faults()
-	if want := "link 0 at " + node.Name + " loses 1.5 % both ways"; len(faults) != 1 || faults[0].Text != want {
+	if want := "link 0 at " + node.Name + " has 1.5 % packet loss both ways"; len(faults) != 1 || faults[0].Text != want {
 		t.Errorf("the map has %+v, want %q", faults, want)
 	}
 
@@ -117,7 +117,7 @@ func TestLineWithoutIncident(t *testing.T) {
 		RoundTrip: period.Trips{Usual: 2 * ms, Typical: 100 * ms, High: 162 * ms},
 	}}
 
-	if wires := view.NewMap(r).Lines[0].Wires; !wires[0].Faulty() || wires[0].State != "delays by up to 160 ms" || wires[1].Faulty() {
+	if wires := view.NewMap(r).Lines[0].Wires; !wires[0].Faulty() || wires[0].State != "delays packets by up to 160 ms" || wires[1].Faulty() {
 		t.Errorf("the map has %+v", wires)
 	}
 }

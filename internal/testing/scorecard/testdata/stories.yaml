@@ -130,7 +130,7 @@
   tail: 170s
   told:
     - {by: 20s, severity: critical}
-    - {after: 240s, says: guests run again}
+    - {after: 240s, says: guests are running again}
   most: 16
   keeps: ["true", taken back]
 
@@ -167,7 +167,7 @@
   told:
     - {by: 55s, severity: warning}
     - {after: 60s, by: 66s, severity: critical, says: repair link 1}
-    - {after: 300s, says: guests run again}
+    - {after: 300s, says: guests are running again}
   never: [the network of, still missing]
   most: 9
   keeps: ["true", no early all-clear]
