@@ -26,16 +26,31 @@ const followsWithin = 30 * time.Second
 
 // TestLossBesideJitter: a loss that grows has its true figure, however much its line jitters.
 func TestLossBesideJitter(t *testing.T) {
-	steps := []lossStep{{2 * time.Minute, 0.02}, {4 * time.Minute, 0.06}, {6 * time.Minute, 0.12}}
 	c := readCluster(t, scenario.Cluster{Sites: []int{2, 2}, Links: 2})
 
 	for _, seed := range tier.NewSeries(t, 2, 2, 100) {
 		for _, jitter := range []time.Duration{0, 60 * time.Millisecond, 110 * time.Millisecond, 140 * time.Millisecond, 250 * time.Millisecond} {
-			record := jitteryRecord(c, seed, jitter, steps, 8*time.Minute)
-			if at, got, want := worstFigure(record, c, steps); !near(got, want) {
-				t.Errorf("seed %d, jitter of %v: %+v after %v, want %v", seed, jitter, got, at, want)
-			}
+			checkGrowingLoss(t, c, seed, jitter)
 		}
+	}
+}
+
+// TestLossKeepsItsFigure has two cases of that series in which chance misleads.
+func TestLossKeepsItsFigure(t *testing.T) {
+	tier.Long(t)
+	c := readCluster(t, scenario.Cluster{Sites: []int{2, 2}, Links: 2})
+
+	t.Run("a few seconds without loss", func(t *testing.T) { checkGrowingLoss(t, c, 1799516177, 0) })
+	t.Run("jitter that looks like a queue", func(t *testing.T) { checkGrowingLoss(t, c, 1799516181, 250*time.Millisecond) })
+}
+
+func checkGrowingLoss(t *testing.T, c whatif.Cluster, seed uint64, jitter time.Duration) {
+	t.Helper()
+	steps := []lossStep{{2 * time.Minute, 0.02}, {4 * time.Minute, 0.06}, {6 * time.Minute, 0.12}}
+
+	record := jitteryRecord(c, seed, jitter, steps, 8*time.Minute)
+	if at, got, want := worstFigure(record, c, steps); !near(got, want) {
+		t.Errorf("seed %d, jitter of %v: %+v after %v, want %v", seed, jitter, got, at, want)
 	}
 }
 

@@ -33,6 +33,8 @@ func (c counter) steadySince(path trace.Path) (since int) {
 			if later.Sent > 0 && later.Lost < leastLost {
 				continue
 			}
+		case !afterQueue && isLull(later, p.Loss()):
+			later = later.Plus(p.Loss())
 		case later.Sent > 0 && (!afterQueue || later.Differs(p.Loss())):
 			return since
 		case later.Sent > 0 && later.Plus(p.Loss()).Lost < leastLost: // It was sound before the queue, too.
@@ -46,9 +48,17 @@ func (c counter) steadySince(path trace.Path) (since int) {
 	return since
 }
 
+// isLull reports whether a young period may only be a few lucky seconds of the packet loss before it. The loss would otherwise
+// have no figure until the new period has counted enough packets. A repaired path loses nothing, and so is never a lull.
+func isLull(young, before period.Count) bool {
+	const within = 30 * time.Second
+
+	return young.Lost > 0 && young.Over.Duration() < within && young.Ratio() < before.Ratio() && !young.Differs(before)
+}
+
 // queuedIn reports whether a path had a full queue for most of a period.
 func (c counter) queuedIn(path trace.Path, p *period.Period) bool {
-	const samples = 5
+	const samples = 25 // Heavy jitter looks like a full queue at some moments, so fewer would give a majority by chance.
 
 	queued := 0
 	for k := range time.Duration(samples) {
