@@ -45,22 +45,22 @@ func DisarmSteps(version string) (disarm []manual.Step, arm manual.Step) {
 	if HasDisarm(version) == Yes {
 		disarm = []manual.Step{
 			manual.Do("on one node, disarm HA in the whole cluster. Its guests keep running", DisarmHA(placement.Freeze)),
-			manual.Do(`wait until the status has "fencing disarmed", and no line with "watchdog active"`, status),
+			manual.Do(`wait until the status shows "fencing disarmed", and no line with "watchdog active"`, status),
 		}
 
-		return disarm, manual.Do("on one node, arm HA again, unless you found it disarmed", ArmHA)
+		return disarm, manual.Do("on one node, arm HA again, unless it was already disarmed before you began", ArmHA)
 	}
 
 	// An LRM that is told to stop begins no migration, but waits for it. After disarm-ha ignore, it opens its watchdog
 	// again and waits for ever.
 	ready := "wait until HA moves no guest: none is in the state migrate, relocate, fence or recovery"
 	if HasDisarm(version) == Unknown {
-		ready += `. If the status has "fencing disarmed", HA is disarmed already: do not stop or start its services`
+		ready += `. If the status shows "fencing disarmed", HA is disarmed already: do not stop or start its services`
 	}
 
 	disarm = []manual.Step{
 		manual.Do(ready, status),
-		manual.Do("disarm HA: on every node, stop the LRM. The guests keep running. Go on only when the command has ended on all nodes", StopLRM),
+		manual.Do("disarm HA: on every node, stop the LRM. The guests keep running. Continue only when the command has finished on all nodes", StopLRM),
 		manual.Do("on every node, stop the CRM. A node that boots starts both again", StopCRM),
 	}
 

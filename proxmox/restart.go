@@ -17,8 +17,8 @@ type Restart struct {
 
 // The steps of a cluster without Proxmox VE.
 const (
-	stopFencing  = "stop what would fence a node, such as Pacemaker and SBD"
-	startFencing = "start again what you have stopped"
+	stopFencing  = "stop everything that could fence a node, such as Pacemaker and SBD"
+	startFencing = "start the services that you stopped"
 )
 
 // Disarming returns the steps before and after the restarts, for a version of pve-ha-manager.
@@ -43,7 +43,7 @@ func (r Restart) ShowMembers() string {
 func (r Restart) Steps(nodes []string, hasDevice bool) []manual.Step {
 	if r.Order != corosync.AllTogether {
 		text := "restart Corosync on " + format.List(nodes) + ", because a reload does not apply this change. " +
-			"Take one node at a time, and go on only when every node is a member again"
+			"Restart one node at a time, and continue only when every node is a member again"
 
 		return []manual.Step{manual.Do(text, "systemctl restart corosync", r.ShowMembers())}
 	}
@@ -57,8 +57,8 @@ func (r Restart) Steps(nodes []string, hasDevice bool) []manual.Step {
 	return []manual.Step{
 		manual.Do("check that every node has the same file, and that Corosync accepts it", "sha256sum /etc/corosync/corosync.conf; corosync -t"),
 		manual.Do("stop Corosync on every node, because nodes with the old and the new setting may not reach each other. "+
-			"Go on only when the command has ended on all nodes", "systemctl stop corosync"),
-		manual.Do("start Corosync on every node, and go on only when every node is a member again", start, r.ShowMembers()),
+			"Continue only when the command has finished on all nodes", "systemctl stop corosync"),
+		manual.Do("start Corosync on every node, and continue only when every node is a member again", start, r.ShowMembers()),
 	}
 }
 

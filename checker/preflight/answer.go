@@ -138,5 +138,5 @@ func (a *Answer) Dependence() string {
 		text += fmt.Sprintf("; and %d more", more)
 	}
 
-	return "During the work you depend on: " + text + "."
+	return "During the work, the cluster will depend on: " + text + "."
 }

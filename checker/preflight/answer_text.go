@@ -76,9 +76,9 @@ func (a *Answer) Tips() (tips []Tip) {
 	}
 
 	if a.Repair != "" {
-		tips = append(tips, Tip{Text: "Repair first: " + a.Repair + ". Then ask again."})
+		tips = append(tips, Tip{Text: "Repair first: " + a.Repair + ". Then run this check again."})
 	} else if a.First != "" {
-		tips = append(tips, Tip{Text: "First, and then ask again: " + a.First})
+		tips = append(tips, Tip{Text: "Do this first, then run this check again: " + a.First})
 	}
 
 	if waits := len(tips) > 0 && a.Verdict != Yes && !a.All; !waits {
@@ -92,7 +92,7 @@ func (a *Answer) Tips() (tips []Tip) {
 			tips = append(tips, Tip{Text: a.Dependence()})
 		}
 	} else if a.Next != "" || len(a.Commands) > 0 {
-		tips = append(tips, Tip{Text: "If the work cannot wait, --all prints its commands."})
+		tips = append(tips, Tip{Text: "If the work cannot wait, add --all to print the commands for it."})
 	}
 
 	if a.Page != "" {

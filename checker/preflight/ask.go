@@ -103,14 +103,14 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 	}
 
 	a.Cost = &cost
-	a.Reason = "Then " + cost.Text + "."
+	a.Reason = "If you do, " + cost.Text + "."
 	a.Guests = s.prospects(action)
 	if a.Checks, err = s.checks(action, a.Guests); err != nil {
 		return err
 	}
 
 	if a.Steps = s.shutdownSteps(action); len(a.Steps) > 0 {
-		a.Reason = "Afterwards " + cost.Text + ", so the order matters."
+		a.Reason = "Afterwards, " + cost.Text + ", so the order of the steps matters."
 	}
 	a.HAVersion = s.haVersion()
 	awaited := s.awaited(action, a.Guests)
@@ -120,10 +120,10 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 		a.Verdict = No
 	case s.Ceph != nil && s.Ceph.OK == checker.No:
 		a.Verdict = No
-		a.Reason = "Ceph does not allow it, whatever Corosync's quorum does."
+		a.Reason = "Ceph does not allow it, regardless of Corosync's quorum."
 	case s.report != nil && s.report.Standing.Ground == checker.ReasonTokenLoss:
 		a.Verdict = No
-		a.Reason = "A token loss is expected soon: " + s.report.Standing.Reason.String() + "."
+		a.Reason = "A token timeout is expected soon: " + s.report.Standing.Reason.String() + "."
 	case s.forbidden(action) != "":
 		a.Verdict, a.Reason = No, s.forbidden(action)
 	case s.hangsGuests(action) != "":
@@ -131,7 +131,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 	case !cost.Harmless():
 		a.Verdict = Unknown
 	case awaited != "":
-		a.Verdict, a.Reason = Unknown, sentence(awaited)+" Ask again, or use --wait."
+		a.Verdict, a.Reason = Unknown, sentence(awaited)+" Run this check again, or use --wait."
 
 		return nil
 	}

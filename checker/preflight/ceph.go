@@ -43,14 +43,14 @@ func (s *State) checkCeph(action whatif.Action) Check {
 		marks := map[checker.Tri]Mark{checker.Yes: Fine, checker.Unknown: Condition, checker.No: Refusal}
 		return Check{"ceph", marks[s.Ceph.OK], s.Ceph.Text}
 	case action.Device && onDevice:
-		return Check{"ceph", Condition, "A monitor of Ceph runs on this server. Check that all others are in its quorum: ceph mon stat."}
+		return Check{"ceph", Condition, "A Ceph monitor runs on this server. Check that all other monitors are in quorum: ceph mon stat."}
 	case missing != "" && !s.NoCeph:
-		return Check{"ceph", unseenIf(s.acceptsUnseen()), "It is unknown whether this concerns Ceph: " + missing + "."}
+		return Check{"ceph", unseenIf(s.acceptsUnseen()), "It is unknown whether this affects Ceph: " + missing + "."}
 	case action.Device, monitors == nil && !s.HasCeph:
 		return Check{}
 	case len(action.Links) > 0:
 		return Check{"ceph", Condition, "Ceph was not asked. Check that its networks do not use this link's port or switch."}
 	}
 
-	return Check{"ceph", Condition, "Ceph's ok-to-stop was not asked. Run 'quorumwatch preflight' on a node, without --agent."}
+	return Check{"ceph", Condition, "Ceph was not asked whether its daemons may stop (ok-to-stop). Run 'quorumwatch preflight' on a node, without --agent."}
 }

@@ -26,7 +26,7 @@ func (s *State) checks(action whatif.Action, guests prospects) ([]Check, error) 
 	all := []Check{nodes, s.checkLinks(), cmp.Or(s.checkDeviceHost(action), s.checkDevice(action))}
 
 	if s.report == nil {
-		text := "No agent answers. Packet loss, waits for the token, ports, watchdogs and guests were not seen."
+		text := "No agent answers, so packet loss, token delays, ports, watchdogs and guests were not checked."
 		all = append(all, Check{"agent", Condition, text})
 	} else {
 		all = append(all, s.checkPorts(action), s.checkLinkUsers(action), s.checkCables(action), s.checkMargin(), s.checkStanding())
@@ -58,7 +58,7 @@ func (s *State) leaving(action whatif.Action) (ids []uint32, signs []string) {
 	}
 
 	if len(stopped) > 0 {
-		signs = append(signs, s.names(stopped)+" may be shutting down, since the agent there was stopped.")
+		signs = append(signs, s.names(stopped)+" may be shutting down, because the agent there was stopped.")
 	}
 	if len(maintained) > 0 {
 		signs = append(signs, s.names(maintained)+format.Plural(len(maintained), " is", " are")+" in maintenance, and may reboot.")
@@ -88,7 +88,7 @@ func (s *State) checkNodes(action whatif.Action) (Check, error) {
 	absent := s.cluster.Present.Absent
 	switch unplaced := s.unplaced(action); {
 	case len(unplaced) > 0:
-		return Check{"nodes", Condition, "The site of " + s.names(unplaced) + " is unknown. The answer holds only if that is another one."}, nil
+		return Check{"nodes", Condition, "The site of " + s.names(unplaced) + " is unknown. This answer is only valid if that is a different site."}, nil
 	case len(without(absent, action.Stop)) > 0:
 		return Check{"nodes", Condition, "Not in the membership: " + s.names(absent) + "."}, nil
 	case len(absent) > 0:
@@ -119,11 +119,11 @@ func (s *State) checkLinks() Check {
 
 	switch {
 	case len(troubles) > 0:
-		return Check{"links", Condition, "Faulty: " + format.Few(troubles) + "."}
+		return Check{"links", Condition, "There is a fault on " + format.Few(troubles) + "."}
 	case len(s.cluster.Present.Unobserved) > 0:
 		return Check{"links", Condition, "No link is known to be down, but some paths between other nodes are not measured."}
 	case s.report != nil && slices.ContainsFunc(s.report.Paths, func(p checker.Path) bool { return p.State == checker.PathDegraded }):
-		return Check{"links", Note, "No link is down, but one is faulty: see 'quorumwatch status'."}
+		return Check{"links", Note, "No link is down, but one is degraded: see 'quorumwatch status'."}
 	}
 
 	return Check{"links", Fine, "All links are up between all members."}
@@ -164,13 +164,13 @@ func (s *State) checkDevice(action whatif.Action) Check {
 	case s.cluster.Quorum.Device == nil:
 		return Check{}
 	case len(p.NoDevice) > 0:
-		return Check{"device", Condition, "The QDevice is lost for " + s.names(p.NoDevice) + "."}
+		return Check{"device", Condition, "The QDevice is not available to " + s.names(p.NoDevice) + "."}
 	case len(p.DeviceUnknown) > 0:
 		return Check{"device", Condition, "The state of the QDevice is unknown for " + s.names(p.DeviceUnknown) + "."}
 	case action.Site != "" && action.Site == p.DeviceNear:
 		return Check{"device", Note, "All members reach the QDevice, but its server seems to be at this site."}
 	case s.needsUnplacedDevice(action):
-		return Check{topicUnknown, Unseen, "Quorum needs the QDevice meanwhile, but " + whatif.DeviceUnplaced +
+		return Check{topicUnknown, Unseen, "Quorum will depend on the QDevice during the work, but " + whatif.DeviceUnplaced +
 			". Make sure that its server does not stop too, and " + whatif.PlaceDeviceAdvice + "."}
 	case len(action.Stop) > 0:
 		return Check{"device", Note, "All members reach the QDevice. Make sure that its server does not stop too."}
@@ -196,9 +196,9 @@ func (s *State) checkDeviceHost(action whatif.Action) Check {
 	switch c, host := s.placement(), s.cluster.Present.DeviceNode; {
 	case s.cluster.Quorum.Device == nil:
 	case c != nil && c.DeviceGuest != "" && slices.Contains(stopping, c.DeviceHost()):
-		return Check{"device", Condition, fmt.Sprintf("The server of the QDevice is %s on %s. Move it first.", c.DeviceGuest, c.DeviceHost())}
+		return Check{"device", Condition, fmt.Sprintf("The QDevice server is %s on %s. Move it first.", c.DeviceGuest, c.DeviceHost())}
 	case slices.Contains(action.Stop, host):
-		return Check{"device", Condition, "The server of the QDevice runs on " + s.cluster.Name(host) + "."}
+		return Check{"device", Condition, "The QDevice server runs on " + s.cluster.Name(host) + "."}
 	}
 
 	return Check{}
@@ -206,7 +206,7 @@ func (s *State) checkDeviceHost(action whatif.Action) Check {
 
 func (s *State) checkMargin() Check {
 	m := &s.report.Margin
-	waited := fmt.Sprintf("In the last 10 min Corosync waited up to %s for its token, and the timeout is %s (margin %s).",
+	waited := fmt.Sprintf("The longest wait for the token in the last 10 min was %s, and the token timeout is %s (margin %s).",
 		format.Time(m.WorstGap.Duration()), format.Time(s.report.Timeouts.Token.Duration()), format.Margin(m.TenMin))
 
 	switch {
@@ -215,7 +215,7 @@ func (s *State) checkMargin() Check {
 	case m.TenMin < lowMargin && m.Now >= lowMargin && s.justRecovered():
 		return Check{"margin", Note, waited + " A fault was repaired in that time."}
 	case m.TenMin < lowMargin:
-		return Check{"margin", Condition, waited + " That leaves too little."}
+		return Check{"margin", Condition, waited + " This margin is too low."}
 	}
 
 	return Check{"margin", Fine, waited}

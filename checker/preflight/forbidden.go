@@ -24,7 +24,7 @@ func (s *State) forbidden(action whatif.Action) string {
 		return i.Instruction.Avoid == incident.AvoidStopOfAnyNode || i.Instruction.Avoid == incident.AvoidStopOnThisSide
 	})
 	if i >= 0 && stopsMember {
-		return "Stop no node until this is repaired: " + s.report.Incidents[i].Fault.Text.String() + "."
+		return "Do not stop any node until this fault is repaired: " + s.report.Incidents[i].Fault.Text.String() + "."
 	}
 
 	return ""

@@ -88,7 +88,7 @@ func (s *State) checkGuests(action whatif.Action, all prospects) []Check {
 		return []Check{{"guests", Condition, sentence(unread)}}
 	}
 	if foreign := s.onForeignStorage(all); len(foreign) > 0 {
-		const text = "It is unknown whether %v can leave: storage.cfg lacks a storage, or the agent does not know that kind of storage. " +
+		const text = "It is unknown whether %v can be migrated: storage.cfg lacks a storage, or the agent does not know that kind of storage. " +
 			"Move the guests before the shutdown."
 		return []Check{{"guests", Condition, fmt.Sprintf(text, foreign)}}
 	}
@@ -105,7 +105,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 		return Check{}
 	}
 
-	sentences := []string{fmt.Sprintf("%s on %s.", format.Count(len(all), "guest"), format.Few(stopping))}
+	sentences := []string{fmt.Sprintf("%s %s on %s.", format.Count(len(all), "guest"), format.Plural(len(all), "is", "are"), format.Few(stopping))}
 
 	var moves []string
 	if live := all.inMaintenance(placement.Live); len(live) > 0 {
@@ -115,7 +115,7 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 		moves = append(moves, fmt.Sprintf("%d with a restart", len(restarts)))
 	}
 	if len(moves) > 0 {
-		sentences = append(sentences, "In maintenance HA moves "+format.List(moves)+".")
+		sentences = append(sentences, "In maintenance mode, HA will migrate "+format.List(moves)+".")
 	}
 
 	if free := all.where(func(p placement.Prospect) bool { return p.ByHand != nil && p.ByHand.To != "" }); len(free) > 0 {
@@ -126,12 +126,12 @@ func (s *State) checkMoves(all prospects, stopping []string) Check {
 	sentences = append(sentences, troubles...)
 
 	if risky := all.where(func(p placement.Prospect) bool { return p.Risky }); len(risky) > 0 {
-		sentences = append(sentences, fmt.Sprintf("After a fence HA may choose a node on which %v cannot start.", risky))
+		sentences = append(sentences, fmt.Sprintf("After a node is fenced, HA may choose a node on which %v cannot start.", risky))
 	}
 
 	restarted := all.where(func(p placement.Prospect) bool { return p.Remedy.Action == placement.Stop && len(p.Targets) > 0 })
 	if len(restarted) > 0 && s.placement().RebalanceOnStart {
-		const text = "Afterwards HA may start %v on a node that does not suit (ha-rebalance-on-start): add a strict rule first."
+		const text = "Afterwards, HA may start %v on an unsuitable node (ha-rebalance-on-start). Add a strict HA rule first."
 		sentences = append(sentences, fmt.Sprintf(text, restarted))
 	}
 
@@ -163,20 +163,20 @@ func troublesOf(all prospects, disarm placement.DisarmMode) (sentences []string)
 	say(straying, "HA may move %v to a node without a replica, which breaks the replication.", straying)
 
 	tied := all.where(func(p placement.Prospect) bool { return p.ByHand != nil && p.ByHand.To == "" })
-	say(tied, "%d cannot migrate: %s.", len(tied), tied.explained())
+	say(tied, "%s cannot migrate: %s.", format.Count(len(tied), "guest"), tied.explained())
 
 	alone := all.inMaintenance("")
 	frozen := alone.because(placement.Restarting)
-	say(frozen, "HA has frozen %v, as it does while it restarts after an update. Ask again.", frozen)
+	say(frozen, "HA has frozen %v, as it does while it restarts after an update. Run this check again.", frozen)
 
 	failed := alone.because(placement.InError)
-	say(failed, "HA does not move %v in the state error.", failed)
+	say(failed, "HA will not move %v out of the error state.", failed)
 
 	disarmed := alone.because(placement.Disarmed)
 	if disarm == placement.Ignore {
-		say(disarmed, "HA is disarmed, and does not move %v until you run '%s'.", disarmed, proxmox.ArmHA)
+		say(disarmed, "HA is disarmed, and will not move %v until you run '%s'.", disarmed, proxmox.ArmHA)
 	} else {
-		say(disarmed, "HA is disarmed, and neither moves nor shuts down %v until you run '%s'.", disarmed, proxmox.ArmHA)
+		say(disarmed, "HA is disarmed, and will neither move nor shut down %v until you run '%s'.", disarmed, proxmox.ArmHA)
 	}
 
 	return sentences
@@ -200,17 +200,17 @@ func (s *State) checkReboot(all prospects, stopping []string) Check {
 
 	switch stalled := unsure.because(placement.Stalled); {
 	case len(stalled) > 0:
-		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v. Repair HA first: see 'quorumwatch status'.", stalled)}
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait indefinitely for %v. Repair HA first: see 'quorumwatch status'.", stalled)}
 	case len(blocking) > 0:
-		return Check{"reboot", Condition, fmt.Sprintf("A shutdown would wait for ever for %v (%s). The command after Next prevents that.", blocking, cause)}
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown would wait indefinitely for %v (%s). The command after 'Next:' prevents that.", blocking, cause)}
 	case len(unsure) > len(moving):
-		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait for ever for %v (%s). The command after Next prevents that.", unsure, cause)}
+		return Check{"reboot", Condition, fmt.Sprintf("A shutdown may wait indefinitely for %v (%s). The command after 'Next:' prevents that.", unsure, cause)}
 	case len(moving) > 0:
-		return Check{"reboot", Condition, fmt.Sprintf("HA is moving %v. Wait for that, or the shutdown may hang.", moving)}
+		return Check{"reboot", Condition, fmt.Sprintf("HA is moving %v. Wait until it has finished, or the shutdown may hang.", moving)}
 	case len(stopped) > 0:
 		text := fmt.Sprintf("A reboot now would stop %v.", stopped)
 		if len(stopped.inMaintenance("")) < len(stopped) {
-			text = fmt.Sprintf("A reboot now would stop %v. Without maintenance it stops the guests of HA too (%s).", stopped, cause)
+			text = fmt.Sprintf("A reboot now would stop %v. Without maintenance mode, HA guests are stopped too (%s).", stopped, cause)
 		}
 		if s.IgnoreGuests {
 			return Check{"reboot", Note, text}
@@ -221,7 +221,7 @@ func (s *State) checkReboot(all prospects, stopping []string) Check {
 		return Check{}
 	}
 
-	return Check{"reboot", Note, fmt.Sprintf("A shutdown first waits until HA has moved its guests (%s).", cause)}
+	return Check{"reboot", Note, fmt.Sprintf("A shutdown will first wait until HA has moved its guests (%s).", cause)}
 }
 
 // isArmed reports whether one of some nodes is armed.

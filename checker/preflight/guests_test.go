@@ -55,7 +55,7 @@ func TestGuestWords(t *testing.T) {
 		want, ignoring Verdict
 		text           string
 	}{
-		{"the default policy", nil, Conditional, Yes, "would stop vm:100. Without maintenance it stops the guests of HA too (shutdown_policy=conditional)"},
+		{"the default policy", nil, Conditional, Yes, "would stop vm:100. Without maintenance mode, HA guests are stopped too (shutdown_policy=conditional)"},
 		{"no guest", []change{func(c *cluster) { c.Guests = nil }}, Yes, Yes, "YES  You can stop a1."},
 		{"outside of HA", []change{migrates, in(placement.Unmanaged)}, Conditional, Yes, "On a1: qm migrate 100 a2 --online\n"},
 		{
@@ -70,10 +70,10 @@ func TestGuestWords(t *testing.T) {
 		},
 		{"no bridge", []change{func(c *cluster) { c.Demands[0].Bridges = []string{"vmbr2"} }}, Conditional, Yes, "HA cannot move vm:100 (a2 has no bridge vmbr2)"},
 		{"a node without an agent", []change{migrates, func(c *cluster) { c.Offers[3].Host = nil }}, Conditional, Yes, "QEMU version and bridges on b2"},
-		{"the policy migrate", []change{migrates}, Yes, Yes, "first waits until HA has moved its guests"},
+		{"the policy migrate", []change{migrates}, Yes, Yes, "first wait until HA has moved its guests"},
 		{"a device", []change{pinned}, Conditional, Yes, "Next: ha-manager set vm:100 --state stopped && " + enable},
-		{"a device, and rebalancing", []change{pinned, func(c *cluster) { c.RebalanceOnStart = true }}, Conditional, Yes, "add a strict rule first"},
-		{"a device, and migrate", []change{pinned, migrates}, Conditional, Conditional, "would wait for ever for vm:100 (shutdown_policy=migrate)"},
+		{"a device, and rebalancing", []change{pinned, func(c *cluster) { c.RebalanceOnStart = true }}, Conditional, Yes, "Add a strict HA rule first"},
+		{"a device, and migrate", []change{pinned, migrates}, Conditional, Conditional, "would wait indefinitely for vm:100 (shutdown_policy=migrate)"},
 		{"a device, in maintenance", []change{pinned, maintained}, Conditional, Conditional, "Next: ha-manager set vm:100 --state stopped\n"},
 		{"not empty yet", []change{maintained}, Conditional, Conditional, "HA is moving vm:100"},
 		{"a mapped device", []change{with(needs{Cold: true})}, Conditional, Yes, "Next: ha-manager relocate vm:100 a2 && " + enable},
@@ -87,7 +87,7 @@ func TestGuestWords(t *testing.T) {
 			"updated before the others", []change{
 				func(c *cluster) { c.Demands[0].Identity = true }, runs(0, "9.3.1", ""), runs(1, "9.2.20", ""), runs(2, "9.2.20", ""), runs(3, "9.2.20", ""),
 			},
-			Conditional, Yes, "First, and then ask again: update the packages of a2, so that it can take vm:100.",
+			Conditional, Yes, "Do this first, then run this check again: update the packages of a2, so that it can take vm:100.",
 		},
 		{"one replica", []change{migrates, with(needs{Start: only(placement.Disk, "a2")})}, Yes, Yes, "a node on which vm:100 cannot start"},
 		{
@@ -96,15 +96,15 @@ func TestGuestWords(t *testing.T) {
 		},
 		{"replicas on all nodes", []change{migrates, with(needs{LocalDisks: true})}, Yes, Yes, "Next: " + enable},
 		{"no replica", []change{with(needs{Start: only(placement.Disk)})}, Conditional, Yes, "must copy the local disks of vm:100"},
-		{"a backup", []change{with(needs{Lock: "backup"})}, Conditional, Yes, "may fail to move vm:100 (locked, as by a backup)"},
-		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "1 cannot migrate: vm:100 (locked, as by a backup)"},
+		{"a backup", []change{with(needs{Lock: "backup"})}, Conditional, Yes, "may fail to move vm:100 (locked, for example by a backup)"},
+		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "1 cannot migrate: vm:100 (locked, for example by a backup)"},
 		{"after an update", []change{in(placement.Frozen)}, Conditional, Yes, "1 guest on a1. HA has frozen vm:100"},
-		{"a device, about to thaw", []change{in(placement.Frozen), pinned, migrates}, Conditional, Conditional, "may wait for ever"},
+		{"a device, about to thaw", []change{in(placement.Frozen), pinned, migrates}, Conditional, Conditional, "may wait indefinitely"},
 		{"a target's LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"b1"} }}, Conditional, Yes, "may fail to move vm:100 (the HA manager or an LRM"},
 		{"its own LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"a1"} }}, Conditional, Conditional, "Repair HA first"},
 		{"no manager", []change{func(c *cluster) { c.NoManager = true }}, Conditional, Conditional, "Repair HA first"},
-		{"in error", []change{in(placement.Failed)}, Conditional, Yes, "does not move vm:100 in the state error"},
-		{"disarmed and frozen", []change{in(placement.Frozen), disarm(placement.Freeze)}, Conditional, Yes, "neither moves nor shuts down vm:100"},
+		{"in error", []change{in(placement.Failed)}, Conditional, Yes, "will not move vm:100 out of the error state"},
+		{"disarmed and frozen", []change{in(placement.Frozen), disarm(placement.Freeze)}, Conditional, Yes, "neither move nor shut down vm:100"},
 		{"disarmed and ignored", []change{disarm(placement.Ignore)}, Conditional, Conditional, "Next: " + proxmox.ArmHA + " && " + enable},
 		{"an LRM that stops all the same", []change{disarm(placement.Ignore), runs(0, "9.3.1", "5.2.3")}, Conditional, Yes, "A reboot now would stop vm:100."},
 		{"and afterwards", []change{disarm(placement.Ignore)}, Conditional, Conditional, "disable a1 && sleep 60 && ha-manager crm-command disarm-ha ignore\n"},
@@ -214,7 +214,7 @@ func TestCapturedRules(t *testing.T) {
 	_, text := answer(t, c.stateOf(t, &pve), stop("pve2"))
 	for _, want := range []string{
 		"2 guests on pve2. HA cannot move vm:203 (HA rule). HA may fail to move vm:205 (storage that other nodes lack).",
-		"A shutdown would wait for ever for vm:203",
+		"A shutdown would wait indefinitely for vm:203",
 		"ha-manager set vm:205 --state stopped",
 	} {
 		if !strings.Contains(text, want) {

@@ -33,7 +33,7 @@ type Passage struct {
 }
 
 // Unexamined is the Passage if the facts about migrations are missing.
-var Unexamined = Passage{Unseen: "It was not examined whether the ring stands the migrations: ask 'quorumwatch preflight migrate'."}
+var Unexamined = Passage{Unseen: "It was not checked whether the migrations would disturb Corosync. Run 'quorumwatch preflight migrate'."}
 
 // NodeCommand is a line for a shell.
 type NodeCommand struct {
@@ -156,7 +156,7 @@ func Unchecked(moves []placement.Move) string {
 		return ""
 	}
 
-	return fmt.Sprintf("%s may not arrive. Not checked: %s.", GuestNames(doubtful), placement.GapWords(gaps))
+	return fmt.Sprintf("%s may fail to migrate. Not checked: %s.", GuestNames(doubtful), placement.GapWords(gaps))
 }
 
 // FailedReplications returns sentences about the guests of some moves whose replication has failed since its last success,
@@ -179,11 +179,11 @@ func FailedReplications(c *placement.Cluster, moves []placement.Move) (text, rem
 	times := format.Plural(first.Failures, "in its last run", fmt.Sprintf("%d times in a row", first.Failures))
 	text = fmt.Sprintf("The replication of %s to %s has failed %s.", failing[0].ID, first.Node, times)
 	if len(failing) > 1 {
-		text += fmt.Sprintf(" That of %s fails too.", GuestNames(failing[1:]))
+		text += fmt.Sprintf(" The replication of %s is failing too.", GuestNames(failing[1:]))
 	}
 
-	return text + " A migration to a replica runs the job first, and fails with it.",
-		fmt.Sprintf("repair the replication, whose error 'pvesr status' shows on %s", failing[0].Node)
+	return text + " A migration to a replica runs the replication job first, and fails if that job fails.",
+		fmt.Sprintf("repair the replication ('pvesr status' on %s shows the error)", failing[0].Node)
 }
 
 // PlacementOf returns what decides where guests go, with the nodes that are no members as away. If that is unknown, it

@@ -136,15 +136,15 @@ func (s *State) checkUnplacedGuests(action whatif.Action) Check {
 	switch {
 	case !s.knowsGuests():
 		mark := unseenIf(s.acceptsUnseen() && s.leavesProxmoxAlone())
-		return Check{"guests", mark, fmt.Sprintf("The guests of %s are unknown: %s. Check that none is left there before it stops.", nodes, doubt)}
+		return Check{"guests", mark, fmt.Sprintf("The guests of %s are unknown: %s. Check that no guest is left there before the shutdown.", nodes, doubt)}
 	case count == 0 && !mayBeManaged:
 		return Check{}
 	case count == 0:
 		return Check{"guests", unseenIf(s.acceptsUnseen()), fmt.Sprintf("It is unknown whether HA is moving a guest to %s: %s.", nodes, doubt)}
 	}
 
-	text := fmt.Sprintf("%s on %s. It is unknown whether they can leave: %s. Check that none is left there before it stops.",
-		format.Count(count, "guest"), nodes, doubt)
+	text := fmt.Sprintf("%s %s on %s. It is unknown whether migration is possible: %s. Check that no guest is left there before the shutdown.",
+		format.Count(count, "guest"), format.Plural(count, "is", "are"), nodes, doubt)
 	if s.IgnoreGuests && !mayBeManaged {
 		return Check{"guests", Note, text}
 	}

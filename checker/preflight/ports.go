@@ -109,7 +109,7 @@ func (s *State) portDoubt(machines []checker.Machine) string {
 
 	switch {
 	case len(machines) == 0:
-		return "The agent does not see what else uses this link's port."
+		return "The agent cannot see what else uses this link's port."
 	case len(unknown) > 0:
 		links := linkNames(slices.Compact(slices.Sorted(slices.Values(unknown))))
 
@@ -150,9 +150,9 @@ func (s *State) checkPorts(a whatif.Action) Check {
 
 	switch doubt := s.portDoubt(machines); {
 	case len(where) > 0:
-		text := fmt.Sprintf("On %s, %s share a port, and go down together.", format.Few(where), format.List(users))
+		text := fmt.Sprintf("On %s, %s share a port, and will go down together.", format.Few(where), format.List(users))
 		if len(unseen) > 0 {
-			text = fmt.Sprintf("On %s, %s share a port. They are taken to go down together, on other nodes too.", format.Few(where), format.List(users))
+			text = fmt.Sprintf("On %s, %s share a port. This answer assumes that they go down together, on the other nodes too.", format.Few(where), format.List(users))
 		}
 		if doubt != "" {
 			return Check{"ports", Condition, text + " " + doubt}
@@ -162,14 +162,14 @@ func (s *State) checkPorts(a whatif.Action) Check {
 	case doubt != "":
 		return Check{"ports", Condition, doubt}
 	case len(unseen) > 0:
-		text := fmt.Sprintf("On %s, nothing else of Corosync uses the port of %s. Other nodes' ports are not seen.", format.Few(seen), users[0])
+		text := fmt.Sprintf("On %s, no other Corosync traffic uses the port of %s. The ports of the other nodes are unknown.", format.Few(seen), users[0])
 
 		return Check{"ports", Unseen, text}
 	case a.At == 0:
-		return Check{"ports", Fine, fmt.Sprintf("On all members, nothing else of Corosync uses the port of %s.", users[0])}
+		return Check{"ports", Fine, fmt.Sprintf("On all members, no other Corosync traffic uses the port of %s.", users[0])}
 	}
 
-	return Check{"ports", Fine, fmt.Sprintf("On %s, nothing else of Corosync uses the port of %s.", seen[0], users[0])}
+	return Check{"ports", Fine, fmt.Sprintf("On %s, no other Corosync traffic uses the port of %s.", seen[0], users[0])}
 }
 
 // checkCables names the faulty ports on which the cluster depends while an action lasts.

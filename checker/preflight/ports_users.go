@@ -46,19 +46,19 @@ func (s *State) checkLinkUsers(a whatif.Action) Check {
 
 	switch link := a.Links[0]; {
 	case len(clauses) > 0:
-		return Check{"guests", Condition, fmt.Sprintf("The port of link %d has other users: %s.", link, format.List(clauses))}
+		return Check{"guests", Condition, fmt.Sprintf("The port of link %d also carries other traffic: %s.", link, format.List(clauses))}
 	case len(atSwitch) > 0:
-		const text = "On %s, guests or their storage use the switch of link %d through another port. They go down with that switch."
+		const text = "On %s, guests or their storage use the switch of link %d through another port. They will go down with that switch."
 		return Check{"guests", Condition, fmt.Sprintf(text, format.Few(atSwitch), link)}
 	case !s.runsProxmox():
 		return Check{}
 	case len(unknown) > 0:
-		return Check{topicUnknown, Unseen, fmt.Sprintf("On %s, the way to a storage of the guests is unknown. Check that it does not use this port or switch.", format.Few(unknown))}
+		return Check{topicUnknown, Unseen, fmt.Sprintf("On %s, the route to a guest storage is unknown. Check that it does not use this port or switch.", format.Few(unknown))}
 	case len(silent) > 0:
-		return Check{"guests", Unseen, fmt.Sprintf("Whether guests or their storage use this port is not seen on %s.", format.Few(slices.Sorted(slices.Values(silent))))}
+		return Check{"guests", Unseen, fmt.Sprintf("On %s, it is unknown whether guests or their storage use this port.", format.Few(slices.Sorted(slices.Values(silent))))}
 	case a.At != 0:
 		return Check{"guests", Fine, "Neither guests nor their storage use this port."}
 	}
 
-	return Check{"guests", Fine, "Neither guests nor their storage use this port, or a switch that LACP or LLDP names for it."}
+	return Check{"guests", Fine, "Neither guests nor their storage use this port, or its switch as identified by LACP or LLDP."}
 }

@@ -25,8 +25,8 @@ func TestLinkUsers(t *testing.T) {
 		{&users{StorageKnown: true, Guests: one, Storage: one}, "a1", Yes, "Neither"},
 		{&users{StorageKnown: true, Switch: one}, "", Conditional, "use the switch of link 1"},
 		{&users{StorageKnown: true, Switch: one}, "a2", Yes, "Neither"},
-		{&users{}, "", Conditional, "On a2, the way to a storage of the guests is unknown"},
-		{nil, "", Yes, "?   guests   Whether guests or their storage use this port is not seen on a2."},
+		{&users{}, "", Conditional, "On a2, the route to a guest storage is unknown"},
+		{nil, "", Yes, "?   guests   On a2, it is unknown whether guests or their storage use this port."},
 	} {
 		r := checkertest.Report(now, checkertest.Healthy, 3, 2)
 		for _, n := range r.Cluster.Nodes {

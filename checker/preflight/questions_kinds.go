@@ -41,7 +41,7 @@ func Kinds() []Kind {
 	return []Kind{
 		{
 			Name:       "stop",
-			Summary:    "Ask whether these nodes may stop now, all at once",
+			Summary:    "Check whether these nodes can be stopped now, all at the same time",
 			Example:    "pve3 --wait 15m",
 			Heading:    "Reboot or stop a node",
 			StopsNodes: true,
@@ -50,7 +50,7 @@ func Kinds() []Kind {
 		},
 		{
 			Name:       "site",
-			Summary:    "Ask whether all nodes of a site may stop now",
+			Summary:    "Check whether all nodes of a site can be stopped now",
 			Example:    "north",
 			Heading:    "Stop a site",
 			StopsNodes: true,
@@ -59,11 +59,11 @@ func Kinds() []Kind {
 		},
 		{
 			Name:       "link",
-			Summary:    "Ask whether a link may go down now, everywhere or at one node",
+			Summary:    "Check whether a link can be taken down now, on all nodes or on one",
 			Example:    "1",
 			Heading:    "Take a link down",
 			Offers:     offerLinks,
-			incomplete: "this address names a node, but no link",
+			incomplete: "this URL names a node, but no link",
 			parts: []part{
 				{key: "link", word: "N", isLink: true, text: func(q *Question) *string { return &q.Link }},
 				{key: "at", word: "NODE", optional: true, text: func(q *Question) *string { return &q.At }},
@@ -71,14 +71,14 @@ func Kinds() []Kind {
 		},
 		{
 			Name:    "device",
-			Summary: "Ask whether the server of the QDevice may stop now",
+			Summary: "Check whether the QDevice server can be stopped now",
 			Heading: "Stop the QDevice",
 			Offers:  offerDevice,
 			parts:   []part{{key: "device", flag: func(q *Question) *bool { return &q.Device }}},
 		},
 		{
 			Name:       "migrate",
-			Summary:    "Ask whether guests can migrate between two nodes or sites: where to, and how fast",
+			Summary:    "Check whether guests can migrate between two nodes or sites, and at what rate",
 			Example:    "north south",
 			Heading:    "Migrate guests",
 			Migration:  true,

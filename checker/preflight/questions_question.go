@@ -181,7 +181,7 @@ func Command(q Question) string {
 	return line
 }
 
-var errSeveral = errors.New("this address has several questions; ask one at a time")
+var errSeveral = errors.New("this URL contains several questions; ask one at a time")
 
 // FromQuery reads a question from the query of a URL. It returns the zero Question if there is none.
 func FromQuery(form url.Values) (q Question, err error) {

@@ -62,20 +62,20 @@ func (s *State) shutdownSteps(action whatif.Action) []Step {
 	powerOff := "When that is done on all nodes, power them off"
 	powerOn := "Power on the nodes"
 	if hasCeph {
-		steps = append(steps, Step{Down, "When 'ceph -s' shows that Ceph is healthy, keep it from moving data", setNoout})
-		powerOff += ", those with Ceph's monitors last"
-		powerOn += ", those with Ceph's monitors first"
+		steps = append(steps, Step{Down, "When 'ceph -s' shows that Ceph is healthy, prevent it from rebalancing", setNoout})
+		powerOff += ", those with Ceph monitors last"
+		powerOn += ", those with Ceph monitors first"
 	}
 	if !hasCeph && !s.NoCeph && s.missing(proxmox.TopicCeph) != "" {
 		powerOff += ". It is unknown whether the cluster has Ceph: if so, see the guide first"
 	}
 	if s.cluster.Quorum.Device != nil {
-		powerOn = "Start the server of the QDevice. " + powerOn
+		powerOn = "Start the QDevice server. " + powerOn
 	}
 
-	steps = append(steps, Step{Down, powerOff, "poweroff"}, Step{Up, powerOn + ". Wait until all are members", "pvecm status"})
+	steps = append(steps, Step{Down, powerOff, "poweroff"}, Step{Up, powerOn + ". Wait until all of them have joined the cluster", "pvecm status"})
 	if hasCeph {
-		steps = append(steps, Step{Up, "When 'ceph -s' shows all OSDs up", unsetNoout})
+		steps = append(steps, Step{Up, "When 'ceph -s' shows all OSDs up, allow rebalancing again", unsetNoout})
 	}
 
 	return append(steps, resume...)
@@ -94,7 +94,7 @@ func stepLines(steps []Step) []string {
 		lines = append(lines, "")
 	}
 
-	lines = append(lines, "To shut down the whole cluster without a fence ("+manual.Page("guide/shutdown.md")+"):")
+	lines = append(lines, "To shut down the whole cluster without fencing ("+manual.Page("guide/shutdown.md")+"):")
 	for i, step := range steps {
 		if step.Way == Up && steps[max(i-1, 0)].Way == Down {
 			lines = append(lines, "To start it again:")

@@ -53,22 +53,22 @@ func (s *State) stepsBeforeAsking(c *placement.Cluster, nodes []string) []Step {
 
 	switch {
 	case c == nil && (old || s.isDisarmed()):
-		return []Step{{Down, "The steps depend on the guests of HA, which the agent does not see. Follow the guide, with the guests in", "ha-manager status"}}
+		return []Step{{Down, "The steps depend on the HA guests, which the agent cannot see. Follow the guide. To list these guests", "ha-manager status"}}
 
 	case c == nil:
 		return nil
 
 	case mustArmFirst(c, nodes):
 		return []Step{
-			{Down, "A disarmed HA would keep its guests or the nodes from shutting down. Arm it, wait a minute, and ask again", proxmox.ArmHA},
-			{Up, "Note this for the end: when HA has started its guests, disarm it as it is now", proxmox.DisarmHA(c.Disarm)},
+			{Down, "A disarmed HA would keep its guests or the nodes from shutting down. Arm it, wait a minute, and run this check again", proxmox.ArmHA},
+			{Up, "Note this step for the end: when HA has started its guests, disarm it again", proxmox.DisarmHA(c.Disarm)},
 		}
 
 	case old && len(c.InState(placement.Frozen, nodes)) > 0:
-		return []Step{{Down, "HA cannot stop a frozen guest. On each node, start the LRM. Wait a minute, and ask again", "systemctl start pve-ha-lrm"}}
+		return []Step{{Down, "HA cannot stop a frozen guest. On each node, start the LRM. Wait a minute, and run this check again", "systemctl start pve-ha-lrm"}}
 
 	case old && len(prospects(c.Stop(nodes)).where(func(p placement.Prospect) bool { return p.Unread })) > 0:
-		return []Step{{Down, "The agent has not read all guests yet, so it cannot tell which are locked. Wait, and ask again", "sleep 10"}}
+		return []Step{{Down, "The agent has not read all guests yet, so it cannot tell which are locked. Wait, and run this check again", "sleep 10"}}
 	}
 
 	return nil
@@ -88,9 +88,9 @@ func mustArmFirst(c *placement.Cluster, nodes []string) bool {
 // boot before all nodes and their storage are there.
 func (s *State) stepsWithDisarm(c *placement.Cluster) (down, up []Step) {
 	down = []Step{
-		{Down, "On each node, freeze the guests of HA, which keep running", proxmox.StopLRM},
-		{Down, `Then disarm HA, until 'ha-manager status' says "resource mode: ignore"`, proxmox.DisarmHA(placement.Ignore)},
-		{Down, "On each node, stop the manager and the guests", stopTheRest},
+		{Down, "On each node, stop the LRM. This freezes the HA guests, which keep running", proxmox.StopLRM},
+		{Down, `Then disarm HA, and wait until 'ha-manager status' shows "resource mode: ignore"`, proxmox.DisarmHA(placement.Ignore)},
+		{Down, "On each node, stop the CRM and the guests", stopTheRest},
 	}
 	up = []Step{{Up, "Arm HA, which then starts its guests", proxmox.ArmHA}}
 
@@ -103,12 +103,12 @@ func (s *State) stepsWithDisarm(c *placement.Cluster) (down, up []Step) {
 
 	if c.Disarm != "" {
 		down = slices.Delete(down, 1, 2)
-		up = []Step{{Up, "HA is disarmed now, and stays so. It starts no guest until you run '" + proxmox.ArmHA + "'. To see its state", "ha-manager status"}}
+		up = []Step{{Up, "HA is already disarmed, and will stay disarmed. It will start no guest until you run '" + proxmox.ArmHA + "'. To see its state", "ha-manager status"}}
 	}
 
 	if restless := c.Restless(); len(restless) > 0 {
 		names := format.Few(restless)
-		down = slices.Insert(down, 0, Step{Down, "Take " + names + " out of HA, which is trying to move them", setStates(restless, "ignored")})
+		down = slices.Insert(down, 0, Step{Down, "Set " + names + " to 'ignored', because HA keeps trying to move them", setStates(restless, "ignored")})
 		up = append(up, Step{Up, "Give " + names + " back to HA, which then tries again", setStates(restless, "started")})
 	}
 
@@ -134,10 +134,10 @@ func stepsWithoutDisarm(c *placement.Cluster, nodes []string) (down, up []Step) 
 	failed := c.InState(placement.Failed, nodes)
 
 	if len(released) > 0 {
-		down = append(down, Step{Down, "Take " + format.Few(released) + " out of HA, which cannot stop them now", setStates(released, "ignored")})
+		down = append(down, Step{Down, "Set " + format.Few(released) + " to 'ignored', because HA cannot stop them now", setStates(released, "ignored")})
 	}
 	if len(failed) > 0 {
-		down = append(down, Step{Down, "Disable " + format.Few(failed) + ", which HA has in the state error", setStates(failed, "disabled")})
+		down = append(down, Step{Down, "Disable " + format.Few(failed) + ", which HA has put in the error state", setStates(failed, "disabled")})
 	}
 	if len(started) > 0 {
 		down = append(down, Step{Down, "This version of HA lacks disarm-ha. Let it stop its guests", setStates(started, "stopped")})
@@ -145,7 +145,7 @@ func stepsWithoutDisarm(c *placement.Cluster, nodes []string) (down, up []Step) 
 
 	down = append(down,
 		Step{Down, "On each node, wait until HA has stopped its guests, and stop the LRM", awaitStopped + " && " + proxmox.StopLRM},
-		Step{Down, "Then on each node, stop the manager and the other guests", stopTheRest})
+		Step{Down, "Then, on each node, stop the CRM and the remaining guests", stopTheRest})
 
 	if all := slices.Concat(released, failed, started); len(all) > 0 {
 		up = []Step{{Up, "Let HA start its guests", setStates(all, "started")}}

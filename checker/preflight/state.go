@@ -45,9 +45,9 @@ func FromReport(c whatif.Cluster, r *checker.Report, now time.Time) (*State, err
 	standing := r.Standing
 	switch {
 	case standing == nil:
-		return nil, fmt.Errorf("the agent of %s does not report the state of a cluster: it is older, or watches no cluster", r.Node.Name)
+		return nil, fmt.Errorf("the agent of %s does not report the state of a cluster: it is too old, or does not monitor a cluster", r.Node.Name)
 	case r.Cluster.Name != c.Conf.ClusterName || r.Cluster.ConfigVersion != c.Conf.Version:
-		return nil, fmt.Errorf("the agent watches version %d of cluster %q, but %s is version %d of %q",
+		return nil, fmt.Errorf("the agent monitors version %d of cluster %q, but %s is version %d of %q",
 			r.Cluster.ConfigVersion, r.Cluster.Name, c.Conf.File, c.Conf.Version, c.Conf.ClusterName)
 	}
 
@@ -62,7 +62,7 @@ func FromReport(c whatif.Cluster, r *checker.Report, now time.Time) (*State, err
 	blind := len(standing.Next) == 0 || err != nil
 	switch old := checker.AgeOf(r, now); {
 	case old.Ahead():
-		s.obstacle = &obstacle{Unknown, "The agent's report is dated " + format.Whole(-old.Duration()) + " ahead, so its age is unknown"}
+		s.obstacle = &obstacle{Unknown, "The agent's report is dated " + format.Whole(-old.Duration()) + " in the future, so its age is unknown"}
 	case old.Outdated():
 		s.obstacle = &obstacle{Unknown, "The agent hangs: its report is " + format.Whole(old.Duration()) + " old"}
 	case standing.Ground == checker.ReasonReset, blind && standing.State == checker.NotSafe:

@@ -45,7 +45,7 @@ func (s *State) checkStorages(action whatif.Action) []Check {
 
 	checks := []Check{{"storage", mark, strings.Join(slices.Compact(sentences), " ")}}
 	if unplaced = slices.Compact(slices.Sorted(slices.Values(unplaced))); len(unplaced) > 0 {
-		const text = "It is unknown %s, so guests may lose their disks. Add that to the setting 'sites'."
+		const text = "It is unknown %s, so guests may lose their disks. Add the location to the 'sites' setting."
 		checks = append(checks, Check{topicUnknown, Unseen, fmt.Sprintf(text, checker.WhereStoragesAre(unplaced))})
 	}
 

@@ -35,7 +35,7 @@ func (c client) managers(ctx context.Context, stopping []string) string {
 		return ""
 	}
 
-	return " No manager remains, so Ceph cannot answer for other nodes meanwhile."
+	return " No Ceph manager will remain, so Ceph cannot answer for other nodes in the meantime."
 }
 
 // stretchMode returns a condition if the OSDs of a site may stop while one of its monitors stays, and otherwise "". In
@@ -78,5 +78,5 @@ func (c client) stretchMode(ctx context.Context, monitors, osds []daemon) string
 		return ""
 	}
 
-	return "In stretch mode Ceph blocks if all OSDs of a site stop while a monitor stays there. Check that the site keeps some."
+	return "In stretch mode, Ceph blocks I/O if all OSDs of a site stop while a monitor keeps running there. Check that some OSDs stay up at that site."
 }

@@ -82,7 +82,7 @@ func OkToStop(ctx context.Context, runner ctl.Runner, conf string, stopping, all
 		text = "Ceph's ok-to-stop allows " + strings.Join(allowed, " and ") + "."
 	}
 	if len(stopped["osd"]) > 0 {
-		text += " Run 'ceph osd set noout' first, or a long stop starts a recovery. Unset it afterwards."
+		text += " Run 'ceph osd set noout' first, or a long stop will start a recovery. Unset it afterwards."
 	}
 
 	return proxmox.Yes, text + c.managers(ctx, stopping)

@@ -96,7 +96,7 @@ func TestOkToStop(t *testing.T) {
 		text       string
 	}{
 		{"yes", "n1", nil, proxmox.Yes, "allows mon n1 and osd 0 2. Run 'ceph osd set noout' first"},
-		{"the only manager", "n1", map[string]reply{"mgr metadata": prints(`[{"name":"n1"}]`)}, proxmox.Yes, "No manager remains"},
+		{"the only manager", "n1", map[string]reply{"mgr metadata": prints(`[{"name":"n1"}]`)}, proxmox.Yes, "No Ceph manager will remain"},
 		{"a spare metadata server", "n3", map[string]reply{"mds metadata": oneServer, "mds ok-to-stop fs": {}}, proxmox.Yes, "no OSD there."},
 		{
 			"the only metadata server", "n3", map[string]reply{"mds metadata": oneServer, "mds ok-to-stop fs": fails(16, "no standby")},

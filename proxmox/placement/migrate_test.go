@@ -17,7 +17,7 @@ func TestMigrateReasons(t *testing.T) {
 		"b, without failback":                    func(c *Cluster) { prefersSource(c); c.Affinities[0].NoFailback = []string{"vm:100"} },
 		"HA is disarmed":                         func(c *Cluster) { c.Disarm = Freeze },
 		"HA is moving it":                        func(c *Cluster) { c.Nodes[0].Maintenance = true },
-		"its node is no member":                  func(c *Cluster) { c.Nodes[0].Away = true },
+		"its node is not a cluster member":       func(c *Cluster) { c.Nodes[0].Away = true },
 		"no live migration":                      func(c *Cluster) { c.Guests[0].Needs = &Needs{Cold: true} },
 		"passed-through device":                  func(c *Cluster) { c.Guests[0].Needs = &Needs{Move: Reach{Limit: Device}} },
 		"the HA manager or an LRM does not work": func(c *Cluster) { c.Stalled = []string{"b"} },

@@ -147,7 +147,7 @@ func (f *backupFaults) unknown() (sentences []string) {
 			": no agent there has reported its /etc/vzdump.conf")
 	}
 	if len(f.unversioned) > 0 {
-		sentences = append(sentences, "it is unknown whether backups of containers keep to a limit on "+format.Few(f.unversioned)+
+		sentences = append(sentences, "it is unknown whether backups of containers respect a limit on "+format.Few(f.unversioned)+
 			": no agent there has reported the version of pve-container")
 	}
 
@@ -205,7 +205,7 @@ func (c cluster) limitBackups(l *whatif.JobLimit) (unknown []string) {
 	switch {
 	case len(f.unlimited) > 0:
 	case l.Step != "":
-		l.Text += ". The jobs have that limit, but it does not cover all their traffic"
+		l.Text += ". The jobs already have that limit, but it does not cover all their traffic"
 	case len(f.unversioned) > 0:
 		l.Step = fmt.Sprintf("check that pve-container on %s is %s or later", format.Few(f.unversioned), containerLimitSince)
 	default:
@@ -228,7 +228,7 @@ func (c cluster) unmeasuredBackups() (limits []whatif.JobLimit, unknown []string
 
 	f, unrouted := c.faultsOf(sharing, 0), c.faultsOf(routeless, 0)
 	if unknown = f.unknown(); len(unrouted.jobIDs())+len(unrouted.unknown()) > 0 {
-		unknown = append(unknown, "a backup may have no limit, and the way to its storage is unknown")
+		unknown = append(unknown, "a backup may have no limit, and the route to its storage is unknown")
 	}
 
 	jobs, where := f.unlimited, ""

@@ -26,7 +26,7 @@ func Find(r *checker.Report, f *migrate.Facts) (limits []whatif.JobLimit, unknow
 		return nil, nil
 	}
 	if f.Schedule == nil {
-		unknown = append(unknown, "the backups and replications were not examined: the agent does not tell their limits")
+		unknown = append(unknown, "the backups and replications were not checked: the agent does not report their limits")
 	}
 
 	c := cluster{r, f, *cmp.Or(f.Schedule, &migrate.Schedule{})}
@@ -140,7 +140,7 @@ func (c cluster) measured(i *checker.Incident) whatif.JobLimit {
 
 	l := whatif.JobLimit{Load: load, Limit: int64(limit), Filled: i.Warned}
 
-	l.Text = fmt.Sprintf("a %s filled %s at %s UTC, with %s. Limit each %s to %s",
+	l.Text = fmt.Sprintf("a %s saturated %s at %s UTC, with %s. Limit each %s to %s",
 		load, checker.QueuePlace(i.Queue, i.Fault.Where), i.Since.UTC().Format("2006-01-02 15:04"), carried, load, limit)
 	if atOnce > 1 {
 		l.Text += fmt.Sprintf(", because %d may run at once", atOnce)
@@ -176,11 +176,11 @@ func roundDown(r migrate.Rate) migrate.Rate {
 }
 
 // fairShare says how to choose a limit while the capacity of the line is unknown.
-const fairShare = "two thirds of the slowest line on the way, divided by the nodes that share it"
+const fairShare = "two thirds of the bandwidth of the slowest link on the route, divided by the number of nodes that share it"
 
 // lacksLimit says that some jobs can fill all links. where is empty, or begins with a space.
 func lacksLimit(load proxmox.Load, jobs []migrate.Scheduled, where string) string {
-	return fmt.Sprintf("%s %s no limit%s, and can fill the port of every link", named(load, jobs), format.Plural(len(jobs), "has", "have"), where)
+	return fmt.Sprintf("%s %s no bandwidth limit%s, and can saturate the port of every link", named(load, jobs), format.Plural(len(jobs), "has", "have"), where)
 }
 
 // named returns "the backup job nightly", or "12 replication jobs".

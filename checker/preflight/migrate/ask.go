@@ -137,7 +137,7 @@ func (c *Case) limitHolds(t traffic) bool {
 // decideByLimit gives the yes for which limitHolds.
 func (a *Answer) decideByLimit(c *Case) {
 	a.limited = true
-	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("datacenter.cfg limits each migration to %v, which did no harm %s.", c.facts.Settings.Limit, c.proof()))
+	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("datacenter.cfg limits each migration to %v, a rate that did not disturb Corosync %s.", c.facts.Settings.Limit, c.proof()))
 }
 
 // apart reports whether no link has a port or a line in common with the migration.
@@ -147,11 +147,11 @@ func (c *Case) apart(links []Link) bool {
 
 // decideApart gives the yes for links that are apart.
 func (a *Answer) decideApart(c *Case) {
-	a.decide(preflight.Yes, c.youCan(), "At "+a.SeenFrom+" no link shares a port with the migration, and it stays within one site.")
+	a.decide(preflight.Yes, c.youCan(), "On "+a.SeenFrom+", no link shares a port with the migration, and the migration stays within one site.")
 }
 
 // unprovenAbove is the reason for a limit if no link is known to compete with the migration.
-const unprovenAbove = "A faster migration, or several at once, may fill a line that a link shares."
+const unprovenAbove = "A faster migration, or several at once, may saturate a network connection that Corosync also uses."
 
 // needsNoLimit reports whether all guests leave through ports that a harmless load has filled.
 func (c *Case) needsNoLimit(t traffic) bool {
@@ -160,7 +160,7 @@ func (c *Case) needsNoLimit(t traffic) bool {
 
 // decideByPorts gives the yes for which needsNoLimit.
 func (a *Answer) decideByPorts(c *Case) {
-	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("A load of %v filled the port of %s, and delayed no link.", c.unnoticedRate(), a.SeenFrom))
+	a.decide(preflight.Yes, c.youCan(), fmt.Sprintf("A load of %v saturated the port of %s without delaying any Corosync link.", c.unnoticedRate(), a.SeenFrom))
 }
 
 // proof says when the proven rate did no harm.
@@ -169,7 +169,7 @@ func (c *Case) proof() string {
 		return "in " + r.when()
 	}
 
-	return "before"
+	return "in an earlier migration"
 }
 
 // weigh decides for a cluster whose state allows a migration.
@@ -180,10 +180,10 @@ func (c *Case) weigh(a *Answer) {
 
 	danger := shared
 	if danger == "" && harmed {
-		danger = "Corosync suffered during an earlier migration over this network."
+		danger = "An earlier migration over this network disturbed Corosync."
 	}
 	if r := c.rehearsed(); danger == "" && r != nil && r.Harmed {
-		danger = "Corosync suffered during " + r.when() + "."
+		danger = "Corosync was disturbed during " + r.when() + "."
 	}
 
 	switch {
@@ -198,7 +198,7 @@ func (c *Case) weigh(a *Answer) {
 
 	case proven > 0:
 		a.Limit = proven.withReserve()
-		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v: %v did no harm %s.", a.Limit, proven, c.proof()), danger)
+		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v: %v did not disturb Corosync %s.", a.Limit, proven, c.proof()), danger)
 		if danger == "" {
 			a.Reason = unprovenAbove
 		}
@@ -208,7 +208,7 @@ func (c *Case) weigh(a *Answer) {
 
 	default:
 		a.decide(preflight.Unknown, "It is unknown whether a migration would delay Corosync.",
-			"No link is known to share a port or a line with it, but "+a.SeenFrom+" cannot see all of them.")
+			"No link is known to share a port or an uplink with the migration, but "+a.SeenFrom+" cannot see all of them.")
 	}
 }
 
@@ -302,10 +302,10 @@ func (c *Case) checks(a *Answer) []preflight.Check {
 		add("links", preflight.Condition, "A link is not measured between %s and %s, so it may be faulty.", c.fromName, c.toName)
 	}
 	if c.facts.RunningUnknown {
-		add("jobs", preflight.Condition, "It is unknown whether %s already runs a backup or a migration.", a.SeenFrom)
+		add("jobs", preflight.Condition, "It is unknown whether %s is already running a backup or a migration.", a.SeenFrom)
 	}
 	if len(c.facts.Running) > 0 {
-		add("jobs", preflight.Condition, "%s already runs %s, such as a %s.",
+		add("jobs", preflight.Condition, "%s is already running %s, such as a %s.",
 			a.SeenFrom, format.Count(len(c.facts.Running), "job"), c.facts.Running[0])
 	}
 
@@ -313,11 +313,11 @@ func (c *Case) checks(a *Answer) []preflight.Check {
 	case c.facts.Settings.Origin == Assumed:
 		add("network", preflight.Unseen, "%s does not run Proxmox VE. Its default network is assumed.", a.SeenFrom)
 	case !has(c.from, c.report.Node.ID):
-		add("seen", preflight.Unseen, "Ask on %s to see its ports and its earlier migrations.", a.Source)
+		add("seen", preflight.Unseen, "Run this check on %s to include its ports and its earlier migrations.", a.Source)
 	case c.facts.Jobs == nil:
-		add("seen", preflight.Condition, "Only the ports of %s were seen. Its earlier jobs cannot be read.", a.SeenFrom)
+		add("seen", preflight.Condition, "Only the ports of %s were checked. Its earlier jobs cannot be read.", a.SeenFrom)
 	default:
-		add("seen", preflight.Note, "Only the ports and jobs of %s were seen.", a.SeenFrom)
+		add("seen", preflight.Note, "Only the ports and jobs of %s were checked.", a.SeenFrom)
 	}
 
 	return checks

@@ -45,7 +45,7 @@ func newCase(r *checker.Report, f *Facts, now time.Time) *Case {
 // and so is the clock that now comes from.
 func New(r *checker.Report, f *Facts, from, to string, now time.Time) (*Case, error) {
 	if r.Standing == nil {
-		return nil, fmt.Errorf("the agent of %s does not report the state of a cluster: it is older, or watches no cluster", r.Node.Name)
+		return nil, fmt.Errorf("the agent of %s does not report the state of a cluster: it is too old, or does not monitor a cluster", r.Node.Name)
 	}
 
 	c := newCase(r, f, now)
@@ -169,7 +169,7 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 
 	switch old := checker.AgeOf(c.report, c.now); {
 	case old.Outdated(), old.Ahead():
-		return preflight.Unknown, "The agent's report is " + format.Whole(old.Duration().Abs()) + " from now: it is old, or its clock was set back."
+		return preflight.Unknown, "The time of the agent's report differs from the current time by " + format.Whole(old.Duration().Abs()) + ": the report is old, or the clock was set back."
 	case standing.State == checker.NotSafe, linksAtRisk:
 		return preflight.No, c.standing()
 	case standing.State == checker.SafetyUnknown:
@@ -179,10 +179,10 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 	case target.Member != checker.Yes:
 		return preflight.No, target.Name + " is not a member of the cluster."
 	case faulty >= 0:
-		return preflight.No, fmt.Sprintf("Link %d is faulty between %s and %s, and a load could cost the token. Repair it first.",
+		return preflight.No, fmt.Sprintf("Link %d is faulty between %s and %s, and additional load could cause a token timeout. Repair it first.",
 			links[faulty].Number, c.fromName, c.toName)
 	case c.facts.Settings.Origin == Unread:
-		return preflight.Unknown, "The agent of " + c.facts.Node + " cannot read the network for migrations from /etc/pve/datacenter.cfg."
+		return preflight.Unknown, "The agent of " + c.facts.Node + " cannot read the migration network from /etc/pve/datacenter.cfg."
 	}
 
 	return preflight.Yes, ""

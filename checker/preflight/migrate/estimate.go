@@ -86,7 +86,7 @@ func (c *Case) estimate(a *Answer, moves []placement.Move) {
 	a.AtLeast = !measured && own.within(capacity) == capacity
 
 	if lowest < slowRate {
-		a.add("time", preflight.Note, "All take %s if they are idle. At %v, a VM that writes its memory fast takes longer, or never finishes.",
+		a.add("time", preflight.Note, "The migrations will take %s if the guests are idle. At %v, a VM that writes to its memory quickly will take longer, or never finish.",
 			a.timeWords(), lowest)
 	}
 }
@@ -104,7 +104,7 @@ func warnOfLowLimit(a *Answer, moves []placement.Move) {
 		largest = max(largest, m.Sent+m.Copy)
 	}
 	if largest > 0 {
-		a.add("time", preflight.Note, "The bwlimit in datacenter.cfg is only %v, because its unit is KiB/s. The largest guest takes at least %s.",
+		a.add("time", preflight.Note, "The bwlimit in datacenter.cfg is only %v, because its unit is KiB/s. The largest guest will take at least %s.",
 			limit, durationWords(format.Seconds(limit.timeFor(largest))))
 	}
 }

@@ -231,29 +231,29 @@ func TestFromFiles(t *testing.T) {
 		{"a newer one", to(func(h *placement.Host) { h.QEMUServer = "9.1.0" }), yes, ""},
 		{"an older QEMU", to(func(h *placement.Host) { h.QEMU = "9.2.0" }), but, "the older QEMU on a2"},
 		{"a volume that is left", files{guest: usualVM + "ide0: thin:vm-100-cloudinit,media=cdrom", target: func(h *placement.Host) { h.CloudInits["lvm"][0] = 100 }},
-			but, "a cloud-init volume that may be left on a2"},
-		{"one that cannot be seen", vm("ide0: local:100/vm-100-cloudinit.qcow2,media=cdrom"), but, "a cloud-init volume that may be left on a2"},
+			but, "a possible leftover cloud-init volume on a2"},
+		{"one that cannot be seen", vm("ide0: local:100/vm-100-cloudinit.qcow2,media=cdrom"), but, "a possible leftover cloud-init volume on a2"},
 		{"a large quota", ct("rootfs: tank:subvol-100-disk-0,size=500G"), but, "whether its thin disks fit on a2"},
 		{"a large thin disk", vm("scsi0: thin:vm-100-disk-0,size=500G"), but, "whether its thin disks fit on a2"},
 
 		{"a large thick disk", vm("scsi0: thick:vm-100-disk-0,size=500G"), no, "it needs 500 GiB of storage thick"},
 		{"all of the memory", vm("memory: 65536"), no, "it needs 64 GiB of memory, and 62 GiB are left on a2"},
 		{"a disk of another guest", vm("scsi0: thin:vm-7-disk-0,size=8G"), no, "local disk that is named after another guest"},
-		{"the CD drive in a snapshot", vm("[old]\nide2: cdrom,media=cdrom"), no, "drive of the host in a snapshot"},
+		{"the CD drive in a snapshot", vm("[old]\nide2: cdrom,media=cdrom"), no, "host drive in a snapshot"},
 
 		{"a slow job", limited(toA2+"\trate 12\n", "", usedUp, proven12), yes, ""},
 		{"a fast job", limited(toA2+"\trate 1000\n", "", usedUp, proven12), but, "has a limit of 953 MiB/s. Limit it first: pvesr update JOB --rate 12"},
 		{"a fast storage", limited("", "\tbwlimit default=500000\n", usedUp, proven12), but, "Storage tank has a limit of 488 MiB/s"},
 		{"a storage without a limit", limited("", "\tbwlimit default=10,migration=0\n", usedUp, proven12), but, "Set migration=12288 in its bwlimit"},
 		{"a fast storage whose disks the job copies", limited(toA2+"\trate 12\n", "\tbwlimit default=500000\n", usedUp, proven12), yes, ""},
-		{"replication on a link", limited(toA2, "", "replication: secure,network=10.1.0.0/16", asWired), but, "over 10.1.0.0/16, where no rate is proven. Link 1 shares its network."},
+		{"replication on a link", limited(toA2, "", "replication: secure,network=10.1.0.0/16", asWired), but, "over 10.1.0.0/16, for which no safe rate is known. Link 1 shares its network."},
 		{"replication on a link's port", limited(toA2, "", "replication: network=10.7.0.0/16", replicateOn("eno1", asWired)), but, "Link 1 shares its port."},
-		{"replication on an unknown port", limited(toA2, "", "replication: network=10.7.0.0/16", asWired), but, "Whether a link shares a port or a line with it is unknown."},
+		{"replication on an unknown port", limited(toA2, "", "replication: network=10.7.0.0/16", asWired), but, "It is unknown whether a Corosync link shares a port or an uplink with that network."},
 		{"replication on its own port", limited(toA2, "", "replication: network=10.7.0.0/16", replicateOn("eno7", asWired)), yes, ""},
 		{"replication on the proven port", limited(toA2+"\trate 12\n", "", usedUp+"replication: network=10.7.0.0/16", replicateOn("eno0", proven12)), yes, ""},
 		{"replication without a network", limited(toA2, "", "migration: network=10.8.0.0/16\nreplication: secure", func(s scene) {
 			s.Settings.Network, s.Hosts["a2"] = netip.MustParsePrefix("10.8.0.0/16"), netip.MustParseAddr("10.0.0.2")
-		}), but, "over the network of the host names, where no rate is proven. Link 0 shares its network."},
+		}), but, "over the network of the host names, for which no safe rate is known. Link 0 shares its network."},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := test.files.scene(t)
@@ -277,7 +277,7 @@ func TestLimitInAnotherUnit(t *testing.T) {
 	s := files{guest: usualVM, datacenter: "bwlimit: migration=10\n"}.scene(t)
 	clear(s.Ways)
 
-	const want = "is only 10 KiB/s, because its unit is KiB/s. The largest guest takes at least 58 h."
+	const want = "is only 10 KiB/s, because its unit is KiB/s. The largest guest will take at least 58 h."
 	if a := s.between(t, "a1", "a2").Ask(); a.Verdict == preflight.Yes || !strings.Contains(textOf(t, a), want) {
 		t.Errorf("want %q:\n%s", want, textOf(t, a))
 	}

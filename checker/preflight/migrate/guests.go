@@ -123,7 +123,7 @@ func (c *Case) mindGuests(a *Answer) {
 	}
 
 	if fast := above(t.jobs, each); len(fast) > 0 && jobsTakeTheWay {
-		remedy := "Its own lowest rate, 1 MB/s, is too high."
+		remedy := "The lowest rate that a job accepts, 1 MB/s, is too high."
 		if megabytes := int64(each) * 1024 / 1e6; megabytes > 0 {
 			remedy = fmt.Sprintf("Limit it first: pvesr update JOB --rate %d", megabytes)
 		}
@@ -139,7 +139,7 @@ func (c *Case) mindGuests(a *Answer) {
 	}
 
 	if t.rebalance {
-		a.add("rebalance", preflight.Condition, "HA may start another migration at any time (ha-auto-rebalance). Only the limit in datacenter.cfg holds for it.")
+		a.add("rebalance", preflight.Condition, "HA may start another migration at any time (ha-auto-rebalance). Only the limit in datacenter.cfg applies to such a migration.")
 	}
 }
 
@@ -177,16 +177,16 @@ func (c *Case) checkReplicationNetwork(a *Answer) bool {
 	if settings.ReplicationNetwork.IsValid() {
 		network = settings.ReplicationNetwork.String()
 	}
-	text := fmt.Sprintf("A migration of %s first runs a replication job over %s, where no rate is proven.", guestsOf(a.traffic.jobs), network)
+	text := fmt.Sprintf("A migration of %s first runs a replication job over %s, for which no safe rate is known.", guestsOf(a.traffic.jobs), network)
 
 	links := other.links()
 	switch i := slices.IndexFunc(links, Link.Shared); {
 	case i >= 0 && !(samePorts && a.Links[i].Shared()):
-		a.add("replication", preflight.Condition, "%s Link %d shares its %s.", text, links[i].Number, links[i].Shares)
+		a.add("replication", preflight.Condition, "%s Link %d shares its %s.", text, links[i].Number, sharedPart(links[i].Shares))
 	case samePorts:
 		return true
 	case !other.apart(links):
-		a.add("replication", preflight.Unseen, "%s Whether a link shares a port or a line with it is unknown.", text)
+		a.add("replication", preflight.Unseen, "%s It is unknown whether a Corosync link shares a port or an uplink with that network.", text)
 	}
 
 	return false

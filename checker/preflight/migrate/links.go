@@ -185,9 +185,9 @@ func (c *Case) healthy(paths []checker.MeshRow, link int) checker.Tri {
 func (l Link) words() string {
 	sharing := map[Sharing]string{
 		SharesNothing: "has its own port",
-		MayShareLine:  "has its own port; a shared line is unknown",
-		MayShareAny:   "a shared port or line is unknown",
-		SharesLine:    "was delayed by the load: a shared line",
+		MayShareLine:  "has its own port, but may share an uplink",
+		MayShareAny:   "may share a port or an uplink",
+		SharesLine:    "was delayed by the load, so it shares an uplink",
 		SharesNetwork: "shares the network",
 		SharesPort:    "shares the port",
 		SharesBond:    "shares the bond",
@@ -216,10 +216,19 @@ func sharedLinks(links []Link) string {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("Link %s shares the migration's %s. %s", shared[0], worst, fallback(links))
+		return fmt.Sprintf("Link %s shares the migration's %s. %s", shared[0], sharedPart(worst), fallback(links))
 	}
 
 	return fmt.Sprintf("Links %s compete with the migration. %s", format.List(shared), fallback(links))
+}
+
+// sharedPart names what a link shares with a load. The JSON value for an uplink is "line".
+func sharedPart(s Sharing) string {
+	if s == SharesLine {
+		return "uplink"
+	}
+
+	return s.String()
 }
 
 // fallback words whether a link that is independent of the migration is healthy.
@@ -239,7 +248,7 @@ func fallback(links []Link) string {
 		return fmt.Sprintf("Link %d is independent and up.", best.Number)
 	}
 
-	return fmt.Sprintf("Link %d is up, but may share a line.", best.Number)
+	return fmt.Sprintf("Link %d is up, but may share an uplink with the migration.", best.Number)
 }
 
 // oldestBulletin is the age from which the figures of a peer say nothing about the present.

@@ -131,15 +131,15 @@ func TestAsk(t *testing.T) {
 	}{
 		{"own ports within a site", "a1 a2", func(scene) {}, yes, 0, "YES  You can migrate 4 guests from a1 to a2, in at least 87 s."},
 		{"a node and its site", "a1 a", func(scene) {}, yes, 0, "to a2 at 10.9.0.2"},
-		{"own ports between sites", "a b", func(scene) {}, unknown, 0, "has its own port; a shared line is unknown"},
+		{"own ports between sites", "a b", func(scene) {}, unknown, 0, "has its own port, but may share an uplink"},
 		{"no sites", "a1 a2", func(s scene) { s.Cluster.Nodes[0].Site, s.Cluster.Nodes[1].Site = "", "" }, unknown, 0, "--rehearse"},
 		{"one room", "a1 a2", scene.withoutSites, yes, 0, "stays within one site"},
-		{"no sites yet, and a long round trip", "a1 b1", scene.withoutSites, unknown, 0, "a shared line is unknown"},
+		{"no sites yet, and a long round trip", "a1 b1", scene.withoutSites, unknown, 0, "but may share an uplink"},
 		{"ports that the kernel hides", "a1 a2", func(s scene) { s.wire(Carrier{Name: "ovs0"}, on("eno0"), on("eno1")) },
-			unknown, 0, "a shared port or line is unknown"},
-		{"asked on a third node", "a2 b1", func(scene) {}, unknown, 0, "Ask on a2"},
+			unknown, 0, "may share a port or an uplink"},
+		{"asked on a third node", "a2 b1", func(scene) {}, unknown, 0, "Run this check on a2"},
 
-		{"port", "a b", scene.sharePort, limit, 0, "Link 0 shares the migration's port. Link 1 is up, but may share a line."},
+		{"port", "a b", scene.sharePort, limit, 0, "Link 0 shares the migration's port. Link 1 is up, but may share an uplink with the migration."},
 		{"port within a site", "a1 a2", scene.sharePort, limit, 0, "Link 1 is independent and up."},
 		{"VLANs on a port", "a b", func(s scene) { s.wire(on("eno1.9", "eno1"), on("eno0"), on("eno1.5", "eno1")) },
 			limit, 0, "Link 1 shares the migration's port."},
@@ -154,8 +154,8 @@ func TestAsk(t *testing.T) {
 			limit, 0, "No other link is known to be healthy."},
 
 		{"a line that history shows", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.2, time.Second) }, limit, 0, "migration's line"},
-		{"harm without a delay", "a1 b1", func(s scene) { s.migrated(112*MiB, 0, 0.2, 0) }, limit, 0, "Corosync suffered"},
-		{"a full port", "a1 b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, yes, 0, "112 MiB/s filled the port of a1, and delayed no link"},
+		{"harm without a delay", "a1 b1", func(s scene) { s.migrated(112*MiB, 0, 0.2, 0) }, limit, 0, "disturbed Corosync"},
+		{"a full port", "a1 b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, yes, 0, "112 MiB/s saturated the port of a1, without delaying any Corosync link"},
 		{"one of two sources filled its port", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, limit, 100 * MiB, "several at once"},
 		{"one port of a bond was full", "a1 b", func(s scene) {
 			s.wire(Carrier{Name: "bond9", Ports: slices.Concat(on("eno8").Ports, on("eno9").Ports)}, on("eno0"), on("eno1"))
@@ -167,7 +167,7 @@ func TestAsk(t *testing.T) {
 		{"a limit for one connection", "a1 b", func(s scene) { s.rehearsedAt30(); s.Settings.Limit = 27 * MiB }, limit, 27 * MiB, "migration=6912"},
 		{"a limit for three", "a1 b", func(s scene) { s.rehearsedAt30(); s.Settings.Limit = 10 * MiB }, yes, 0, "limits each migration to 10 MiB/s"},
 		{"limited and unnoticed", "a b", func(s scene) { s.migrated(60*MiB, 60*MiB, 0.9, 0) }, limit, 54 * MiB, "bwlimit: migration=6912"},
-		{"the other direction", "b a", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, unknown, 0, "Ask on b1"},
+		{"the other direction", "b a", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, unknown, 0, "Run this check on b1"},
 		{"another network", "a b", func(s scene) {
 			s.migrated(112*MiB, 0, 0.9, 0)
 			s.Settings.Network = netip.MustParsePrefix("10.8.0.0/16")
@@ -197,7 +197,7 @@ func TestAsk(t *testing.T) {
 		{"the shared link is lossy", "a b", func(s scene) { s.sharePort(); s.Paths[2].State = checker.PathDegraded }, no, 0, "Link 0 is faulty"},
 		{"not safe", "a1 a2", func(s scene) { s.Standing.State = checker.NotSafe }, no, 0, "Do not migrate now."},
 		{"absent target", "a1 a2", func(s scene) { s.Cluster.Nodes[1].Member = checker.No }, no, 0, "a2 is not a member"},
-		{"old report", "a1 a2", func(s scene) { s.At = now.Add(-time.Minute) }, unknown, 0, "it is old"},
+		{"old report", "a1 a2", func(s scene) { s.At = now.Add(-time.Minute) }, unknown, 0, "the report is old"},
 		{"unread settings", "a1 a2", func(s scene) { s.Settings.Origin = Unread }, unknown, 0, "datacenter.cfg"},
 	}
 	for _, test := range tests {
@@ -225,10 +225,10 @@ func TestText(t *testing.T) {
 	defer func(zone *time.Location) { time.Local = zone }(time.Local)
 	time.Local = time.UTC
 
-	const want = `LIMIT  Migrate with at most 54 MiB/s: 60 MiB/s did no harm before.
-Link 0 shares the migration's port. Link 1 is up, but may share a line.
+	const want = `LIMIT  Migrate with at most 54 MiB/s: 60 MiB/s did not disturb Corosync in an earlier migration.
+Link 0 shares the migration's port. Link 1 is up, but may share an uplink with the migration.
 
-HA migrates up to 8 at once (max_workers), which share the limit. Set it, and ask again.
+HA runs up to 8 at once (max_workers), and they must share the limit. Set the value below, then run this check again.
 In datacenter.cfg: bwlimit: migration=6912
 
   guest    from   to   memory   disks to copy   time
@@ -243,18 +243,18 @@ In datacenter.cfg: bwlimit: migration=6912
 
   migration   eno0, 1 Gbit/s   to b1 at 10.9.0.3, no bwlimit
   link 0      eno0             up; shares the port
-  link 1      eno1             up; has its own port; a shared line is unknown
+  link 1      eno1             up; has its own port, but may share an uplink
 
   earlier            job                          rate   margin
   15 Dec 14:30 UTC   2 migrations to b1       60 MiB/s    88 %
-  13 Dec 12:30 UTC   2 migrations to b1      112 MiB/s    21 %  ! did harm
+  13 Dec 12:30 UTC   2 migrations to b1      112 MiB/s    21 %  ! disturbed Corosync
    9 Dec 08:30 UTC   1 backup                        ?     0 %  ! token lost
 
   -   seen   Only the ports and jobs of a1 were seen.
-  ok  ssh    a1 can log in on b1.
-  -   time   All take about 7 min if they are idle. At 6.7 MiB/s, a VM that writes its memory fast takes longer, or never finishes.
-  -   room   The guests take 64 GiB of memory. That leaves 0 B on b1 for more guests.
-  !   limit  HA drops --bwlimit, so its guests get their commands once datacenter.cfg has the limit.
+  ok  ssh    a1 can log in to b1.
+  -   time   The migrations will take about 7 min if the guests are idle. At 6.7 MiB/s, a VM that writes to its memory quickly will take longer, or never finish.
+  -   room   The guests need 64 GiB of memory. That leaves 0 B on b1 for more guests.
+  !   limit  HA ignores --bwlimit, so the commands for HA guests are only shown once the limit is set in datacenter.cfg.
 `
 	if got := textOf(t, s.between(t, "a", "b").Ask()); got != want {
 		t.Errorf("got\n%s", got)

@@ -20,20 +20,20 @@ var inputs = []struct {
 	lose  func(scene)
 	names string
 }{
-	{"a current report", func(s scene) { s.At = now.Add(-time.Minute) }, "it is old"},
+	{"a current report", func(s scene) { s.At = now.Add(-time.Minute) }, "the report is old"},
 	{"the standing", func(s scene) { s.Standing.State = checker.SafetyUnknown }, "Unknown:"},
-	{"the sites", func(s scene) { s.Cluster.Nodes[0].Site = "" }, "shared line is unknown"},
+	{"the sites", func(s scene) { s.Cluster.Nodes[0].Site = "" }, "but may share an uplink"},
 	{"the paths", func(s scene) { s.Paths, s.Mesh = nil, nil }, "not measured"},
-	{"datacenter.cfg", func(s scene) { s.Settings = Settings{Origin: Unread} }, "cannot read the network"},
-	{"the routes", func(s scene) { s.Ways = nil }, "shared port or line is unknown"},
-	{"the ports", func(s scene) { s.wire(Carrier{Name: "ovs9"}, Carrier{Name: "ovs0"}, on("eno1")) }, "shared port or line is unknown"},
+	{"datacenter.cfg", func(s scene) { s.Settings = Settings{Origin: Unread} }, "cannot read the migration network"},
+	{"the routes", func(s scene) { s.Ways = nil }, "may share a port or an uplink"},
+	{"the ports", func(s scene) { s.wire(Carrier{Name: "ovs9"}, Carrier{Name: "ovs0"}, on("eno1")) }, "may share a port or an uplink"},
 	{"earlier jobs", func(s scene) { s.Jobs = nil }, "earlier jobs cannot be read"},
-	{"running jobs", func(s scene) { s.Running, s.RunningUnknown = nil, true }, "unknown whether a1 already runs"},
+	{"running jobs", func(s scene) { s.Running, s.RunningUnknown = nil, true }, "unknown whether a1 is already running"},
 	{"a guest's configuration", loseConfiguration, "Not checked: the configuration"},
 	{"what nodes offer", func(s scene) { s.HA.Placement.Offers = nil }, "Not checked: memory"},
-	{"the targets' addresses, for ssh", func(s scene) { clear(s.Hosts) }, "login on .* was not tried"},
-	{"the placement", func(s scene) { s.HA.Placement = nil }, "guests were not examined"},
-	{"all of Proxmox VE", loseProxmox, "guests were not examined"},
+	{"the targets' addresses, for ssh", func(s scene) { clear(s.Hosts) }, "login to .* was not tested"},
+	{"the placement", func(s scene) { s.HA.Placement = nil }, "guests were not checked"},
+	{"all of Proxmox VE", loseProxmox, "guests were not checked"},
 }
 
 func loseConfiguration(s scene) {

@@ -81,12 +81,12 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 
 	switch {
 	case c.placement == nil:
-		a.add("guests", preflight.Unseen, "The guests were not examined: %s.", c.unplaced)
+		a.add("guests", preflight.Unseen, "The guests were not checked: %s.", c.unplaced)
 	case len(plan.Moves) == 0:
 		a.add("guests", preflight.Note, "No guest runs on %s.", c.fromName)
 	case len(going) == 0:
 		headline := fmt.Sprintf("%s cannot move to %s.", preflight.GuestNames(staying), c.toName)
-		a.decide(preflight.No, headline, "In the way: "+preflight.Obstacles(staying)+".")
+		a.decide(preflight.No, headline, "Blocked: "+preflight.Obstacles(staying)+".")
 		a.Next, a.Instead, a.Limit, a.DatacenterLimit = "", "", 0, 0
 
 		return
@@ -118,7 +118,7 @@ func (c *Case) addGuests(a *Answer, plan placement.Plan) {
 		own := slices.DeleteFunc(slices.Clone(going), func(m placement.Move) bool { return m.Managed })
 		a.Commands = preflight.MigrationCommands(own, int64(a.Limit))
 		if len(own) < len(going) {
-			a.add("limit", preflight.Condition, "HA drops --bwlimit, so its guests get their commands once datacenter.cfg has the limit.")
+			a.add("limit", preflight.Condition, "HA ignores --bwlimit, so the commands for HA guests are only shown once the limit is set in datacenter.cfg.")
 		}
 	}
 }
@@ -169,7 +169,7 @@ func roomWords(plan placement.Plan, going []placement.Move) string {
 
 	var sentences []string
 	if taken > 0 {
-		sentences = append(sentences, "The guests take "+format.Bytes(taken)+" of memory.")
+		sentences = append(sentences, "The guests need "+format.Bytes(taken)+" of memory.")
 	}
 	if len(left) > 0 {
 		sentences = append(sentences, "That leaves "+format.Few(left)+" for more guests.")

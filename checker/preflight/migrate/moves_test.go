@@ -56,14 +56,14 @@ func TestMoves(t *testing.T) {
 			yes, "2 guests from a1 to a2"},
 
 		{"one cannot leave", "", device, but, "3 of 4 guests from a1 to a2, in at least 64 s.\nNot moved: vm:103 will keep running on a1: passed-through device."},
-		{"the named one cannot leave", "vm:103", device, no, "NO  vm:103 cannot move to a2.\nIn the way: vm:103 (passed-through device)."},
+		{"the named one cannot leave", "vm:103", device, no, "NO  vm:103 cannot move to a2.\nBlocked: vm:103 (passed-through device)."},
 		{"others are named", "100 101", device, yes, "2 guests"},
 		{"too little memory", "", func(s scene) { s.HA.Placement.Offers[1].Memory.Available = 22 * checkertest.GiB },
 			but, "vm:102 and vm:103 will keep running on a1: it needs 8 GiB of memory, and 4 GiB are left on a2"},
 
 		{"maintenance", "", func(s scene) { s.HA.Placement.Nodes[1].Maintenance = true }, no, "a2 is in maintenance."},
 		{"no address", "", addresses(0), no, "a2 has 0 addresses in the migration network 10.8.0.0/24"},
-		{"one address", "", addresses(1), yes, "at the one address in 10.8.0.0/24"},
+		{"one address", "", addresses(1), yes, "at its only address in 10.8.0.0/24"},
 		{"two addresses", "", addresses(2), no, "a2 has 2 addresses"},
 		{"ssh", "", func(s scene) { s.refusals["a2"] = errors.New("Host key verification failed.") }, no, "Host key verification failed.\n"},
 

@@ -79,7 +79,7 @@ func (r *Rehearsal) strayLosses() []preflight.Check {
 		return nil
 	}
 
-	text := fmt.Sprintf("Single probes were lost from %v on. In a long migration, such losses can take a link down.", r.Steps[i].Load)
+	text := fmt.Sprintf("Individual probes were lost at %v and above. During a long migration, such packet loss can take a link down.", r.Steps[i].Load)
 
 	return []preflight.Check{{Topic: "loss", Mark: preflight.Condition, Text: text}}
 }
@@ -130,7 +130,7 @@ func (c *Case) refusal(p Plan, links []Link) (preflight.Verdict, string) {
 	case margin.Now < lowestStart:
 		return preflight.No, "Even without the load, only " + format.Margin(margin.Now) + " of the token timeout is left."
 	case len(c.facts.Running) > 0:
-		return preflight.No, fmt.Sprintf("A %s runs on %s. Wait until it has ended.", c.facts.Running[0], c.facts.Node)
+		return preflight.No, fmt.Sprintf("A %s is running on %s. Wait until it has finished.", c.facts.Running[0], c.facts.Node)
 	case !p.Source.Address.IsValid() || !p.Target.Address.IsValid():
 		return preflight.Unknown, fmt.Sprintf("The address of %s or %s is unknown.", p.Source.Name, p.Target.Name)
 	}
@@ -146,27 +146,27 @@ func (c *Case) riskOfFence(links []Link) (reason, instead string) {
 		return "", ""
 	}
 
-	risk := "HA is armed, so a rehearsal could fence nodes: "
+	risk := "HA is armed, so a rehearsal could get nodes fenced: "
 	if armed == checker.Unknown {
-		risk = "HA may be armed, so a rehearsal could fence nodes: "
+		risk = "HA may be armed, so a rehearsal could get nodes fenced: "
 	}
 
 	whole, paths := Case{report: c.report, from: c.report.Cluster.Nodes, to: c.report.Cluster.Nodes}, Paths(c.report)
 	working := slices.DeleteFunc(slices.Clone(links), func(l Link) bool { return whole.healthy(paths, l.Number) == checker.No })
-	instead = "Give Corosync a link over another port, or disarm HA for the time of a rehearsal: " + proxmox.DisarmPage()
+	instead = "Give Corosync a link over another port, or disarm HA during the rehearsal: " + proxmox.DisarmPage()
 
 	switch {
 	case len(links) < 2:
 		return risk + "Corosync has only one link.", instead
 	case len(working) < 2:
-		return risk + "Corosync has no second link that works.", "Repair the link, or disarm HA for the time of a rehearsal: " + proxmox.DisarmPage()
+		return risk + "Corosync has no second working link.", "Repair the link, or disarm HA during the rehearsal: " + proxmox.DisarmPage()
 	case !slices.ContainsFunc(working, func(l Link) bool { return !l.Shared() }):
 		return risk + "all links compete with the load.", instead
 	case c.onOnePort(working):
 		return risk + "all links use one port.", instead
 	case len(c.farEnd()) == 0:
 		source, _ := c.Ends()
-		return risk + c.facts.Node + " cannot see whether all links compete with the load.", "Ask on " + source.Name + ", which sees its ports."
+		return risk + c.facts.Node + " cannot see whether all links compete with the load.", "Run this check on " + source.Name + ", which can see its own ports."
 	}
 
 	return "", ""
@@ -227,10 +227,10 @@ func (c *Case) Conclude(r *Rehearsal) *Answer {
 
 	switch open, closed := c.targets(); {
 	case r.End == EndAborted:
-		a.decide(preflight.Unknown, "The rehearsal did not finish, and proves no rate.", ended)
+		a.decide(preflight.Unknown, "The rehearsal did not finish, so it did not establish a safe rate.", ended)
 
 	case !shown:
-		a.decide(preflight.Unknown, "The rehearsal proves no rate.", "Not even its first step arrived in time. A node or the network is busy or very slow.")
+		a.decide(preflight.Unknown, "The rehearsal did not establish a safe rate.", "Even the data of its first step did not arrive in time. A node or the network is busy or very slow.")
 
 	case result.Rate == 0:
 		a.decide(preflight.No, "Do not migrate over this network: no rate was found safe.", ended)
@@ -249,12 +249,12 @@ func (c *Case) Conclude(r *Rehearsal) *Answer {
 
 	case result.Free:
 		a.Limit = result.Rate.withReserve()
-		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. One connection carried %v, and delayed no link.", a.Limit, result.Rate), unprovenAbove)
+		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. One connection carried %v without delaying any Corosync link.", a.Limit, result.Rate), unprovenAbove)
 
 	default:
 		step := r.Steps[r.best()]
 		a.Limit = result.Rate.withReserve()
-		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. %v left a margin of %s.",
+		a.decide(preflight.Conditional, fmt.Sprintf("Migrate with at most %v. At %v, the token margin was %s.",
 			a.Limit, step.Delivered, format.Margin(step.Margin)), ended)
 		a.Checks = append(a.Checks, r.strayLosses()...)
 	}

@@ -61,7 +61,7 @@ func (c *Case) closed(n checker.Node) string {
 		case state.Maintenance:
 			return n.Name + " is in maintenance"
 		case state.Away:
-			return "HA takes " + n.Name + " to be offline"
+			return "HA considers " + n.Name + " to be offline"
 		case listed && len(host.Addresses) != 1:
 			return fmt.Sprintf("%s has %d addresses in the migration network %s, and a migration needs exactly one", n.Name, len(host.Addresses), network)
 		}
@@ -91,7 +91,7 @@ func (c *Case) targets() (open, closed []string) {
 func clauses(all []string) string {
 	const most = 3
 	if len(all) > most {
-		all = append(slices.Clone(all[:most-1]), fmt.Sprintf("%d more nodes take no guests", len(all)-most+1))
+		all = append(slices.Clone(all[:most-1]), fmt.Sprintf("%d more nodes cannot accept guests", len(all)-most+1))
 	}
 
 	return strings.Join(all, "; ") + "."
@@ -101,7 +101,7 @@ func clauses(all []string) string {
 func (c *Case) checkWay(a *Answer) {
 	open, closed := c.targets()
 	if len(closed) > 0 {
-		a.add("targets", preflight.Note, "Left out: %s", clauses(closed))
+		a.add("targets", preflight.Note, "Excluded: %s", clauses(closed))
 	}
 
 	untried := slices.DeleteFunc(slices.Clone(open), func(name string) bool {
@@ -110,12 +110,12 @@ func (c *Case) checkWay(a *Answer) {
 	})
 	switch network := c.facts.Settings.Network; {
 	case len(untried) > 0:
-		a.add("ssh", preflight.Unseen, "The login on %s was not tried. 'quorumwatch preflight' does that as root on %s, without --agent.",
+		a.add("ssh", preflight.Unseen, "The SSH login to %s was not tested. To test it, run 'quorumwatch preflight' as root on %s, without --agent.",
 			format.Few(untried), a.Source)
 	case network.IsValid():
-		a.add("ssh", preflight.Fine, "%s can log in on %s, at the one address in %s.", a.Source, format.Few(open), network)
+		a.add("ssh", preflight.Fine, "%s can log in to %s, at its only address in %s.", a.Source, format.Few(open), network)
 	default:
-		a.add("ssh", preflight.Fine, "%s can log in on %s.", a.Source, format.Few(open))
+		a.add("ssh", preflight.Fine, "%s can log in to %s.", a.Source, format.Few(open))
 	}
 
 	c.checkFailures(a, open)
@@ -149,5 +149,5 @@ func (c *Case) checkFailures(a *Answer, targets []string) {
 		a.add("failed", preflight.Note, "%s.", text)
 		return
 	}
-	a.add("failed", preflight.Condition, "%s. Repair that, and migrate one guest first.", text)
+	a.add("failed", preflight.Condition, "%s. Fix the cause, and try a single guest first.", text)
 }

@@ -186,9 +186,9 @@ func (j Job) what() string {
 func (j Job) harm() string {
 	switch {
 	case j.Effect != nil && j.Effect.TokenLosses > 0:
-		return "token lost"
+		return "token timeout"
 	case j.Harmed():
-		return "did harm"
+		return "disturbed Corosync"
 	}
 
 	return ""
@@ -215,13 +215,13 @@ func (a *Answer) stepLines() []string {
 		note := ""
 		switch {
 		case a.limitFromStep() && i == a.Rehearsal.best():
-			note = "<- the limit is a tenth lower"
+			note = "<- the limit is 10 % below this rate"
 		case a.Rehearsal.End == EndUnnoticed && !steps[i].Intact:
-			note = "full at " + steps[i].Delivered.String()
+			note = "saturated at " + steps[i].Delivered.String()
 		case i == len(steps)-1 && !steps[i].Intact:
-			note = "! stopped at " + format.Rough(steps[i].Length.Duration())
+			note = "! stopped after " + format.Rough(steps[i].Length.Duration())
 		case !steps[i].Intact:
-			note = "! does not count"
+			note = "! not counted"
 		}
 
 		lines = append(lines, steps[i].Row()+"  "+note)
@@ -236,7 +236,7 @@ func (a *Answer) limitFromStep() bool {
 }
 
 // StepHeading is the heading of the table whose rows Step.Row returns.
-const StepHeading = "        load   round trip     lost   margin"
+const StepHeading = "        load      latency     loss   margin"
 
 // Row returns the step as a row of a table.
 func (s Step) Row() string {
@@ -257,9 +257,9 @@ func (a *Answer) Tips() (tips []preflight.Tip) {
 	if a.Limit > 0 {
 		switch t := a.traffic; {
 		case t.unknown:
-			tips = append(tips, preflight.Tip{Text: "The limit applies to each migration. Divide the next value by the number that HA runs at once (max_workers)."})
+			tips = append(tips, preflight.Tip{Text: "The limit applies to each migration. Divide the value below by the number of migrations that HA runs at once (max_workers)."})
 		case t.most > 1:
-			tips = append(tips, preflight.Tip{Text: fmt.Sprintf("HA migrates up to %d at once (max_workers), which share the limit. Set it, and ask again.", t.most)})
+			tips = append(tips, preflight.Tip{Text: fmt.Sprintf("HA runs up to %d migrations at once (max_workers), and they must share the limit. Set the value below, then run this check again.", t.most)})
 		}
 		tips = append(tips, preflight.Tip{Text: "In datacenter.cfg", Command: fmt.Sprintf("bwlimit: migration=%d", int64(cmp.Or(a.DatacenterLimit, a.Limit)))})
 	}
@@ -269,17 +269,17 @@ func (a *Answer) Tips() (tips []preflight.Tip) {
 	}
 
 	if len(a.Commands) > 1 {
-		tips = append(tips, preflight.Tip{Text: "Run one line after the other."})
+		tips = append(tips, preflight.Tip{Text: "Run these lines one after the other."})
 	}
 	for _, c := range a.Commands {
 		tips = append(tips, preflight.Tip{Text: c.Label(), Command: c.Command})
 		if c.Node == "" {
-			tips = append(tips, preflight.Tip{Text: "These requests return at once. 'ha-manager status' shows when the guests have arrived."})
+			tips = append(tips, preflight.Tip{Text: "These commands return immediately. 'ha-manager status' shows when the guests have arrived."})
 		}
 	}
 
 	if a.Next != "" && (a.Limit == 0 || a.All) {
-		tips = append(tips, preflight.Tip{Text: "To measure it", Command: a.Next})
+		tips = append(tips, preflight.Tip{Text: "To measure a safe rate", Command: a.Next})
 	}
 	if a.Instead != "" {
 		tips = append(tips, preflight.Tip{Text: a.Instead})

@@ -164,7 +164,7 @@ func (r *run) rise(ctx context.Context) ([]migrate.Step, *ending) {
 		case stop != nil:
 			return steps, stop
 		case rate == r.Ceiling:
-			return steps, &ending{end: migrate.EndCeiling, why: "it reached the highest rate to try"}
+			return steps, &ending{end: migrate.EndCeiling, why: "it reached the highest rate that you allowed"}
 		}
 	}
 }
@@ -179,7 +179,7 @@ func nextRate(rate migrate.Rate) migrate.Rate {
 }
 
 // carriesNoMore is the reason of the ends at a full way.
-const carriesNoMore = "the network carries no more"
+const carriesNoMore = "the network is saturated"
 
 // step tries one rate. The way is full if a tenth of the load does not arrive.
 func (r *run) step(ctx context.Context, rate migrate.Rate) (migrate.Step, *ending) {
@@ -209,7 +209,7 @@ func (r *run) keepFull(ctx context.Context, rate migrate.Rate) (migrate.Step, *e
 	case stop != nil:
 		return s, stop
 	case !wasFull:
-		return s, &ending{end: migrate.EndFull, why: "it did not arrive steadily"}
+		return s, &ending{end: migrate.EndFull, why: "the data did not arrive at a steady rate"}
 	}
 
 	return s, &ending{end: migrate.EndUnnoticed, why: carriesNoMore}
@@ -354,7 +354,7 @@ func (r *run) tick(ctx context.Context) (*checker.Report, *ending) {
 
 		return p.report, nil
 	case time.Since(r.heard) > patience:
-		return nil, aborted("the agent stopped answering: it has had no new report for %s", format.Whole(patience))
+		return nil, aborted("the agent stopped answering: it has not produced a new report for %s", format.Whole(patience))
 	}
 
 	return nil, nil

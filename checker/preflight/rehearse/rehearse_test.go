@@ -245,19 +245,19 @@ func TestStops(t *testing.T) {
 		{"link 0 lost probes between a2", inReport(func(r *checker.Report) { r.Mesh[1].LossRatio = 0.015 }), atOnce, 400},
 		{"on several paths", inReport(func(r *checker.Report) { r.Mesh[1].LossRatio, r.Mesh[2].LossRatio = 0.01, 0.005 }), atOnce, 400},
 		{"became 150 ms slower", inReport(func(r *checker.Report) { r.Paths[1].RTT.Smoothed += 150e6 }), atOnce, 400},
-		{"was silent for 500 ms", inReport(func(r *checker.Report) { r.Paths[1].Gap = 500e6 }), atOnce, 400},
+		{"dropped all probes for 500 ms", inReport(func(r *checker.Report) { r.Paths[1].Gap = 500e6 }), atOnce, 400},
 		{"went down", inReport(func(r *checker.Report) { r.Paths[0].Knet = checker.KnetDisconnected }), atOnce, 400},
 
 		// These come late, so the step before does not count either.
-		{"the margin fell to 70 %", inReport(func(r *checker.Report) { r.Margin.Now = 0.7 }), atOnce, 320},
-		{"lost its token", inReport(func(r *checker.Report) { r.Corosync.TokenLost++ }), atOnce, 320},
+		{"the token margin fell to 70 %", inReport(func(r *checker.Report) { r.Margin.Now = 0.7 }), atOnce, 320},
+		{"had a token timeout", inReport(func(r *checker.Report) { r.Corosync.TokenLost++ }), atOnce, 320},
 		{"no longer Safe", inReport(func(r *checker.Report) { r.Standing.State = checker.AtRisk }), atOnce, 320},
 
 		{"interrupted", func(s *simulated, _ *checker.Report) error { s.interrupt(); return nil }, atOnce, 0},
 		{"ssh broke", func(s *simulated, _ *checker.Report) error { s.broken = errors.New("ssh broke"); return nil }, atOnce, 0},
 		{"stopped answering: refused", func(*simulated, *checker.Report) error { return errors.New("refused") }, atOnce, 0},
-		{"no new report", func(*simulated, *checker.Report) error { return errHangs }, 2*time.Second + atOnce, 0},
-		{"no new report", inReport(func(r *checker.Report) { r.At = r.At.Add(-time.Hour) }), 2*time.Second + atOnce, 0},
+		{"not produced a new report", func(*simulated, *checker.Report) error { return errHangs }, 2*time.Second + atOnce, 0},
+		{"not produced a new report", inReport(func(r *checker.Report) { r.At = r.At.Add(-time.Hour) }), 2*time.Second + atOnce, 0},
 		{"the agent of b1 stopped", inReport(func(r *checker.Report) { r.Cluster.Nodes[2].Agent = checker.AgentSilent }), atOnce, 0},
 		{"the agent of b1 stopped", inReport(func(r *checker.Report) { r.Mesh[3].At = r.At.Add(-4 * time.Second) }), atOnce, 0},
 		{"no longer measure", inReport(func(r *checker.Report) { r.Mesh = nil }), atOnce, 0},
@@ -290,7 +290,7 @@ func TestLateToken(t *testing.T) {
 		return nil
 	}
 
-	if a, _ := s.rehearse(t); a.Verdict == preflight.Yes || !strings.Contains(a.Reason, "lost its token") {
+	if a, _ := s.rehearse(t); a.Verdict == preflight.Yes || !strings.Contains(a.Reason, "had a token timeout") {
 		t.Error(a.Headline, a.Reason)
 	}
 }
@@ -351,7 +351,7 @@ func TestStrayLoss(t *testing.T) {
 	}
 
 	a, _ := s.rehearse(t)
-	if a.Verdict != preflight.Conditional || a.Limit < 700 || !strings.Contains(a.Obstacle(), "lost from 512 KiB/s on") {
+	if a.Verdict != preflight.Conditional || a.Limit < 700 || !strings.Contains(a.Obstacle(), "lost at 512 KiB/s and above") {
 		t.Error(a.Headline, a.Checks)
 	}
 }

@@ -207,7 +207,7 @@ func (idle *idlePath) sign(p checker.MeshRow, r *checker.Report, full bool) stri
 	case p.LossRatio > idle.loss+strayLoss, full && p.LossRatio > 0 && idle.loss == 0:
 		return "lost probes"
 	case p.Gap.Duration() > token/8:
-		return "was silent for " + format.Time(p.Gap.Duration())
+		return "dropped all probes for " + format.Time(p.Gap.Duration())
 	case rise > min(migrate.Harmful, token/30), queued:
 		return "became " + format.Time(rise) + " slower"
 	}
@@ -221,7 +221,7 @@ func (w *watch) lostToken(r *checker.Report) *ending {
 		return nil
 	}
 
-	return &ending{end: migrate.EndSign, why: "Corosync lost its token", late: true}
+	return &ending{end: migrate.EndSign, why: "Corosync had a token timeout", late: true}
 }
 
 // judgeRing returns the sign in the state of the ring, if there is one. All of these come late.
@@ -238,7 +238,7 @@ func (w *watch) judgeRing(r *checker.Report) *ending {
 	case r.Standing.State != checker.Safe:
 		why = "the cluster was no longer Safe: " + r.Standing.Reason.String()
 	case r.Margin.Now < migrate.MarginFloor(w.idleMargin):
-		why = "the margin fell to " + format.Margin(r.Margin.Now)
+		why = "the token margin fell to " + format.Margin(r.Margin.Now)
 	default:
 		return nil
 	}
