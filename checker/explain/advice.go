@@ -51,7 +51,7 @@ func (l *Logs) advice(f *fault) []statement {
 
 	failed, _ := l.stranded(f)
 	return append(out, f.say(failed, "put %s on shared or replicated storage, or tie them to their node with a strict HA rule; "+
-		"then take them out of the error state (ha-manager set ID --state disabled, move the configuration back, start)", guestsOf(failed))...)
+		"then clear their error state (ha-manager set ID --state disabled, move the configuration back, start)", guestsOf(failed))...)
 }
 
 // A node that is away while corosync.conf changes returns with an old file, and its Corosync refuses to run. Logs do
@@ -60,10 +60,10 @@ const (
 	changeMark = "{change}" // begins such a step in the tables
 	onceOnline = "once all nodes are online, "
 
-	askAdvise  = changeMark + "run 'quorumwatch advise' on a node: it tests whether another setting of Corosync helps, and prints the steps"
-	thirdVote  = changeMark + "give the cluster a third vote, so that one of the two nodes may fail: a QDevice ({setUpDevice})"
+	askAdvise  = changeMark + "run 'quorumwatch advise' on a node: it tests whether different Corosync settings would help, and prints the steps"
+	thirdVote  = changeMark + "give the cluster a third vote, so that it survives the failure of one of its two nodes: add a QDevice ({setUpDevice})"
 	secondLink = "{secondLink}"
-	switchLog  = "look at the log of the switch for {at}"
+	switchLog  = "check the switch's log around {at}"
 )
 
 // changesConfig reports whether a step leads to a change of corosync.conf.
@@ -95,7 +95,7 @@ func (l *Logs) absentFirst(f *fault) (out []statement) {
 			if len(f.downs) > 0 {
 				step = "repair the connection"
 			}
-			out = f.say(lines, "first %s: where these logs end, %s is still without %s (%s shows whether it is now)",
+			out = f.say(lines, "first %s: at the end of these logs, %s is still separated from %s (%s shows the current state)",
 				step, n.name, format.List(l.names(missing)), l.fill("{showMembers}", f))
 		}
 	}
@@ -112,7 +112,7 @@ func (l *Logs) settleFence(f *fault) []statement {
 	if len(ends) == 0 {
 		return nil
 	}
-	return f.say(l.linesOfEnds(ends), "see on %s whether HA was active: journalctl -e -u pve-ha-lrm -u watchdog-mux --until '%s'",
+	return f.say(l.linesOfEnds(ends), "check on %s whether HA was active: journalctl -e -u pve-ha-lrm -u watchdog-mux --until '%s'",
 		format.List(endNames(ends)), l.moment(ends[0].node.own(ends[0].Back)))
 }
 
@@ -147,7 +147,7 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 	}
 
 	if ends := f.mayBeFences(); len(ends) > 0 {
-		out = append(out, fmt.Sprintf("why %s restarted: a fence, a loss of power and the reset button look alike in these lines", format.List(endNames(ends))))
+		out = append(out, fmt.Sprintf("why %s restarted: fencing, a power failure and the reset button look the same in these logs", format.List(endNames(ends))))
 	}
 
 	var mayBeReset, undecided []*node
@@ -167,7 +167,7 @@ func (l *Logs) unknowns(f *fault) (out []string) {
 			wasWere(nodeNames(mayBeReset)), format.Plural(len(mayBeReset), "it", "they")))
 	}
 	if len(undecided) > 0 {
-		out = append(out, fmt.Sprintf("whether %s kept quorum: these lines do not show it", format.List(nodeNames(undecided))))
+		out = append(out, fmt.Sprintf("whether %s kept quorum: these logs do not show it", format.List(nodeNames(undecided))))
 	}
 	return out
 }
@@ -187,16 +187,16 @@ func (l *Logs) notCovered(f *fault) (out []string) {
 		}
 		text := fmt.Sprintf("what happened on %s: the log is missing", missing)
 		if nameless := l.unidentified(ids); len(nameless) > 0 {
-			text += fmt.Sprintf(", unless it is that of %s; add corosync.conf, which has the ids", format.List(nodeNames(nameless)))
+			text += fmt.Sprintf(", unless it is that of %s; add corosync.conf, which lists the node ids", format.List(nodeNames(nameless)))
 		}
 		out = append(out, text)
 	}
 	for _, n := range l.nodes {
 		switch {
 		case n.presumed:
-			out = append(out, fmt.Sprintf("whether %s is node %d, as assumed here: add corosync.conf, which has the ids", n.name, n.id))
+			out = append(out, fmt.Sprintf("whether %s is node %d, as assumed here: add corosync.conf, which lists the node ids", n.name, n.id))
 		case len(n.ownIDs) > 1:
-			out = append(out, fmt.Sprintf("which node %s is: its lines show several node ids; pass one file for each node, and corosync.conf", n.name))
+			out = append(out, fmt.Sprintf("which node %s is: its log shows several node ids; pass one file for each node, and corosync.conf", n.name))
 		case f != nil && n.guessed && !l.surelyNamed(f.sides[0]):
 			out = appendNew(out, "which node has which id: add corosync.conf")
 		}
@@ -207,7 +207,7 @@ func (l *Logs) notCovered(f *fault) (out []string) {
 		out = append(out, fmt.Sprintf("whether the network failed only for %s or also for others: their logs would show it", l.nodes[0].name))
 	}
 	if f == nil && len(l.nodes) > 0 {
-		out = append(out, fmt.Sprintf("everything after %s, where the logs end; Corosync does not log short stalls and losses", l.moment(l.span.last)))
+		out = append(out, fmt.Sprintf("everything after %s, where the logs end; Corosync does not log short stalls or brief packet loss", l.moment(l.span.last)))
 	}
 	for _, n := range l.nodes {
 		if !n.keptFrom.IsZero() {

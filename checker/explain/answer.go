@@ -15,7 +15,7 @@ import (
 func (l *Logs) opening(f *fault, summary []statement, advice []string) []string {
 	out := texts(summary)
 	if len(out) == 0 { // The lines that would prove it are missing.
-		out = []string{"These logs show trouble, but too few lines to tell what happened."}
+		out = []string{"These logs show a problem, but have too few lines to tell what happened."}
 	}
 	if f.series != nil {
 		out[0] = withClause(out[0], l.howOften(f.series))
@@ -99,7 +99,7 @@ func (l *Logs) resetSentences(f *fault) (out []statement) {
 		{ByWatchdog, "fenced by Proxmox HA's watchdog"},
 		{ByFencing, "fenced by Pacemaker"},
 		{BySBD, "fenced by SBD's watchdog"},
-		{ByOtherWatchdog, "reset by a watchdog that is not that of the cluster"},
+		{ByOtherWatchdog, "reset by a watchdog that does not belong to the cluster"},
 	} {
 		ends := f.by(by.By)
 		if len(ends) == 0 {
@@ -126,11 +126,11 @@ func (l *Logs) unprovenFences(f *fault) []statement {
 
 	lost := ends[0].withoutQuorum.At
 	away := ends[0].Back.Sub(lost)
-	doubt := "no line shows that HA was active"
+	doubt := "the logs do not show that HA was active"
 	if away > rebootTakes {
 		doubt += ", and a fenced node is usually back within minutes"
 	}
-	return f.say(l.linesOfEnds(ends), "%s lost quorum at %s, and started again %s later: a fence is possible, but %s.",
+	return f.say(l.linesOfEnds(ends), "%s lost quorum at %s, and started again %s later. Fencing is a possible cause, but %s.",
 		format.List(endNames(ends)), l.clock(lost), format.Whole(away), doubt)
 }
 
@@ -191,9 +191,9 @@ func (f *fault) becauseOfQuorum(ends []end) string {
 
 	they := format.Plural(len(endNames(ends)), "it", "they")
 	if tooLate {
-		return fmt.Sprintf(", because %s had no contact with the majority of the cluster (no quorum), and got it back too late", they)
+		return fmt.Sprintf(", because %s lost quorum (contact with the majority of the cluster) and regained it too late", they)
 	}
-	return fmt.Sprintf(", because %s had no contact with the majority of the cluster (no quorum) for about %s", they, watchdogTimeout)
+	return fmt.Sprintf(", because %s had no quorum (no contact with the majority of the cluster) for about %s", they, watchdogTimeout)
 }
 
 // withoutQuorum names the nodes that had no quorum, with the longest duration.
@@ -204,7 +204,7 @@ func (l *Logs) withoutQuorum(f *fault) []statement {
 		if len(refused) == 0 || f.cause == noQuorum {
 			return nil
 		}
-		return f.say(refused, "%s had no quorum (contact with the majority) at %s.", refused[0].node.name, l.clock(refused[0].At))
+		return f.say(refused, "%s had no quorum (no contact with the majority) at %s.", refused[0].node.name, l.clock(refused[0].At))
 	}
 
 	longest := slices.MaxFunc(all, func(a, b quorumGap) int { return cmp.Compare(a.length(), b.length()) })
@@ -221,7 +221,7 @@ func (l *Logs) withoutQuorum(f *fault) []statement {
 	if len(names) == 1 && len(all) > 1 && longest.back {
 		howLong = fmt.Sprintf("%d times, for up to %s", len(all), format.Whole(longest.length()))
 	}
-	return f.say(spellLines(all), "%s had no quorum (contact with the majority) %s.", format.List(names), howLong)
+	return f.say(spellLines(all), "%s had no quorum (no contact with the majority) %s.", format.List(names), howLong)
 }
 
 // howLong describes the duration of a spell.
@@ -234,7 +234,7 @@ func (l *Logs) howLong(s quorumGap) string {
 	case s.stop:
 		return "for " + format.Whole(s.length()) + ", until its log ends"
 	case !s.back:
-		return "from " + l.clock(s.sign.At) + " on, as far as the log goes"
+		return "from " + l.clock(s.sign.At) + " until at least the end of its log"
 	}
 	return "for " + format.Whole(s.length())
 }

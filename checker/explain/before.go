@@ -18,7 +18,7 @@ func (l *Logs) hostTrouble(f *fault) []statement {
 		return f.say(one(s), "%s had run out of memory at %s, which is the likely reason.", s.node.name, l.clock(s.At))
 	}
 	if s := f.justBefore(logs.DiskError, diskUnwritable); s != nil {
-		return f.say(one(s), "A disk of %s had trouble at %s, which may be the reason: %s.", s.node.name, l.clock(s.At), s.meaning())
+		return f.say(one(s), "A disk of %s had a problem at %s, which may be the reason: %s.", s.node.name, l.clock(s.At), s.meaning())
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (l *Logs) unknownError(f *fault) []statement {
 	for _, u := range l.unknown.worthShowing(f.from) {
 		for _, s := range u.bursts {
 			if f.concerns(s.node) && !s.At.Before(from) && s.At.Before(first) {
-				return f.say(one(s), "look at what %s on %s logged just before, at %s, and quorumwatch does not know: %q", s.Program, s.node.name, l.clock(s.At), s.Text)
+				return f.say(one(s), "look into the unrecognized message that %s on %s logged just before, at %s: %q", s.Program, s.node.name, l.clock(s.At), s.Text)
 			}
 		}
 	}

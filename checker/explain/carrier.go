@@ -23,8 +23,8 @@ var carrierAlone = &cause{
 	name: CauseNetworkCut, detail: detailCarrier, confidence: Possible, kinds: carrierLosses, local: true, recurs: time.Hour,
 	when:     func(_ *Logs, s *sign) bool { return !s.nearFault && !s.atBoot() },
 	complete: func(_ *Logs, f *fault) { f.carriers = f.signs },
-	what:     "No line shows that Corosync lost a link at that time.",
-	unknown:  []string{"whether Corosync uses that port: corosync-cfgtool -s and ip address show it"},
+	what:     "The logs do not show that Corosync lost a link at that time.",
+	unknown:  []string{"whether Corosync uses that port: compare corosync-cfgtool -s with ip address"},
 }
 
 // carrierFirst is the cause for trouble of the ring that no line about a link places, after a port lost its carrier.
@@ -176,7 +176,7 @@ func (l *Logs) lostCarriers(f *fault) []statement {
 	}
 	switch {
 	case len(back) == 0:
-		text += "; no line shows that the carrier came back"
+		text += "; the logs do not show that the carrier came back"
 	case most > 1 || len(back) > 1:
 		text += fmt.Sprintf("; %s back after at most %s", wasWere(back), format.Whole(max(longest, time.Second)))
 	default:
@@ -203,11 +203,11 @@ func (l *Logs) carrierReasons(f *fault) (out []statement) {
 	switch {
 	case len(nodes) == 0:
 	case !f.atPort():
-		out = f.say(f.carriers, "The carrier of %s was lost at that time. On a direct cable, that also happens when the other node goes off.", names)
+		out = f.say(f.carriers, "The carrier of %s was lost at that time. On a direct cable, that also happens when the other node is powered off.", names)
 	case together(f.carriers):
-		out = f.say(f.carriers, "Several ports lost their carrier at the same time, so what they are plugged into most likely failed or was restarted.")
+		out = f.say(f.carriers, "Several ports lost their carrier at the same time, so the device that they are connected to most likely failed or was restarted.")
 	case len(nodes) == 1:
-		out = f.say(f.carriers, "The network card of %s lost its carrier: the cable, the card or the port of the switch; on a direct cable, also the other node.", nodes[0].name)
+		out = f.say(f.carriers, "The network card of %s lost its carrier. The cause is the cable, the card or the switch port; on a direct cable, it can also be the other node.", nodes[0].name)
 	}
 
 	for _, s := range f.carriers {
@@ -232,8 +232,8 @@ func (l *Logs) carrierAdvice(f *fault) []statement {
 
 	names, _, _ := portsOf(f.carriers)
 	if together(f.carriers) {
-		return f.say(f.carriers, "check the switch behind %s, its power and its log for %s", names, l.clock(f.carriers[0].At))
+		return f.say(f.carriers, "check the switch behind %s, its power supply, and its log around %s", names, l.clock(f.carriers[0].At))
 	}
-	return f.say(f.carriers, "check the cable and the switch port of %s (ethtool %s), and the log of the switch for %s",
+	return f.say(f.carriers, "check the cable and the switch port of %s (ethtool %s), and the switch's log around %s",
 		names, f.carriers[0].port(), l.clock(f.carriers[0].At))
 }

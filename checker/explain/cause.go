@@ -126,7 +126,7 @@ const (
 // fromPattern reports whether no single message proves the cause, so that missing lines can change it.
 func (c *cause) fromPattern() bool { return len(c.kinds) == 0 }
 
-const seeMembers = "see on {nodes} which nodes are missing: {showMembers}"
+const seeMembers = "check on {nodes} which nodes are missing: {showMembers}"
 
 // Causes that these logs do not show.
 var (
@@ -136,127 +136,127 @@ var (
 		because: "{whyAbsent}",
 		reasons: (*Logs).absenceReasons,
 		unknown: []string{"why {peers} disappeared: {ownLog}"},
-		advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
+		advice:  []string{"get the full log of {peers} around {at}, and run explain again with all logs"},
 	}
 	unheard = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "Contact with {peers} was lost at {clock}, and {back}{nobodyLeft}.",
 		because: "{whyAbsent}",
 		reasons: (*Logs).absenceReasons,
-		unknown: []string{"whether the network failed, or {peers}: {ownLog}"},
+		unknown: []string{"whether the network or {peers} failed: {ownLog}"},
 		advice: []string{
-			"get the full log of {peers} for {at}, and run this again with all logs",
+			"get the full log of {peers} around {at}, and run explain again with all logs",
 			"if it happens again, measure all paths: run 'quorumwatch check' on a node",
 		},
 	}
 	ended = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "Corosync had ended on {peers}: the others lost that node at {clock}, and its Corosync started anew before it was back.",
-		because: "These lines do not show whether it was killed, crashed or was stopped, or the whole node restarted.",
-		unknown: []string{"what ended Corosync on {peers}: the lines of systemd and the kernel show it"},
-		advice:  []string{"get the full log of {peers} for {at} (journalctl without -u and -p), and run this again"},
+		what:    "Corosync had stopped on {peers}: the other nodes lost that node at {clock}, and its Corosync started again before it rejoined.",
+		because: "These logs do not show whether Corosync was killed, crashed or was stopped, or whether the whole node restarted.",
+		unknown: []string{"what terminated Corosync on {peers}: the systemd and kernel messages would show it"},
+		advice:  []string{"get the full log of {peers} around {at} (journalctl without -u and -p), and run explain again"},
 	}
 	killedLate = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "Corosync probably hung on {peers}: the others lost that node at {clock}, and it logged no fault of the network.",
-		because: "Later somebody killed its Corosync with systemctl, and started it again: that was the repair, not the cause.",
+		what:    "Corosync probably hung on {peers}: the other nodes lost that node at {clock}, and it logged no network fault.",
+		because: "Somebody later killed its Corosync with systemctl and started it again. That was the fix, not the cause.",
 		unknown: []string{"why Corosync hung on {peers}"},
-		advice:  []string{"install the updates, among them those of corosync and libknet1"},
+		advice:  []string{"install the available updates, especially corosync and libknet1"},
 	}
 	missed = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "The HA manager on {nodes} lost {node} by {clock}.",
 		because: "These logs do not show why: it was shut down, crashed, lost power or was cut off.",
-		unknown: []string{"why {node} left: its own log shows it, and the lines of Corosync on the other nodes"},
-		advice:  []string{"get the full logs of all nodes from some minutes before {at}, and run this again"},
+		unknown: []string{"why {node} left: its own log and the Corosync messages of the other nodes would show it"},
+		advice:  []string{"get the full logs of all nodes from a few minutes before {at}, and run explain again"},
 	}
 	resending = &cause{
 		name: CausePacketLoss, confidence: Possible,
-		what:    "Packets between the nodes were lost from {clock} on: {nodes} asked for missing messages, and the token was late.",
+		what:    "Packets between the nodes were lost from {clock} on: {nodes} requested retransmissions, and the token was late.",
 		because: "These logs do not show where, because no link went down.",
-		unknown: []string{"which path loses packets, or whether a node is too slow to take them"},
+		unknown: []string{"which path loses packets, or whether a node is too slow to process them"},
 		advice:  []string{"measure all paths: run 'quorumwatch check' on a node"},
 	}
 	restartAfterCorosync = &cause{
 		name: CauseUnknown, confidence: None,
 		what: "{nodes} restarted.",
-		because: "Corosync ended there before the node did, so it did not lose power: it was an orderly reboot, " +
-			"or a reset after Corosync had failed, and these lines do not show which.",
-		advice: []string{"get the full log of {nodes} (journalctl without -u and -p), and run this again"},
+		because: "Corosync stopped there before the node did, so the node did not lose power. It was either a clean reboot " +
+			"or a reset after Corosync had failed; these logs do not show which.",
+		advice: []string{"get the full log of {nodes} (journalctl without -u and -p), and run explain again"},
 	}
 	restart = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "Corosync stopped suddenly on {nodes} and started again.",
-		because: "The node lost power, was reset or crashed, or Corosync alone did: Corosync's own lines do not show which.",
-		advice:  []string{"get the full log of {nodes} (journalctl without -u), and run this again"},
+		because: "Either the node lost power, was reset or crashed, or only Corosync crashed. Corosync's own messages do not show which.",
+		advice:  []string{"get the full log of {nodes} (journalctl without -u), and run explain again"},
 	}
 	unseen = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "{nodes} started at {clock} after it had stopped without a shutdown, but the log from before that start is missing.",
 		why:     []string{"The file system or the journal had to be repaired: {line}"},
 		reasons: func(_ *Logs, f *fault) []statement { return f.resetReason(f.nodes[0], f.from) },
-		unknown: []string{"why {nodes} stopped: the log of the previous boot shows it"},
-		advice:  []string{"get the log of the previous boot (journalctl -b -1), and run this again"},
+		unknown: []string{"why {nodes} stopped: the log of the previous boot would show it"},
+		advice:  []string{"get the log of the previous boot (journalctl -b -1), and run explain again"},
 	}
 	isolated = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}.",
+		what:    "{nodes} had no quorum (no contact with the majority of the cluster) at {clock}.",
 		because: "These logs do not show why.",
-		unknown: []string{"why the other nodes were unreachable: their logs show it"},
-		advice:  []string{"get the full logs of all nodes for {at}, and run this again", seeMembers},
+		unknown: []string{"why the other nodes were unreachable: their logs would show it"},
+		advice:  []string{"get the full logs of all nodes around {at}, and run explain again", seeMembers},
 	}
 	lostByName = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "{nodes} lost {blamed}, and with that its contact with the majority of the cluster (no quorum), at {clock}.",
+		what:    "{nodes} lost contact with {blamed} at {clock}, and therefore lost quorum.",
 		because: "These logs do not show why: {blamed} may have been shut down, crashed, lost power or been cut off.",
-		unknown: []string{"what happened on {blamed}: its own log shows it"},
-		advice:  []string{"get the full log of {blamed} for {at}, and run this again with all logs", seeMembers},
+		unknown: []string{"what happened on {blamed}: its own log would show it"},
+		advice:  []string{"get the full log of {blamed} around {at}, and run explain again with all logs", seeMembers},
 	}
 	noQuorum = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "{nodes} had no contact with the majority of the cluster (no quorum) at {clock}, so /etc/pve was read-only: {program} logged \"{line}\"{times}.",
+		what:    "{nodes} had no quorum (no contact with the majority of the cluster) at {clock}, so /etc/pve was read-only: {program} logged \"{line}\"{times}.",
 		because: "These logs do not show why, or since when.",
-		unknown: []string{"when and why {nodes} lost quorum: the lines of Corosync show it"},
-		advice:  []string{seeMembers + "; then run this again with Corosync's lines (journalctl -b -u corosync -u pve-cluster)"},
+		unknown: []string{"when and why {nodes} lost quorum: Corosync's messages would show it"},
+		advice:  []string{seeMembers + "; then run explain again with Corosync's messages (journalctl -b -u corosync -u pve-cluster)"},
 	}
 	reconfigured = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "{nodes} lost quorum at {clock}, when Corosync reloaded its configuration; no node left.",
-		because: "That happens when a node is added, because its vote is expected before it runs.",
+		because: "That happens when a node is added, because its vote is expected before it is running.",
 		unknown: []string{"what was changed in corosync.conf"},
 		advice:  []string{"if quorum does not come back, start Corosync on the new node, and compare corosync.conf with its previous version"},
 	}
 	leftSomehow = &cause{
 		name: CauseUnknown, confidence: None, reach: time.Minute, shutsDown: true,
 		what:    "{peers} left the cluster at {clock}.",
-		because: "These logs do not show why: they have only some of Corosync's lines, and a shutdown and a failure look alike in these.",
-		advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
+		because: "These logs do not show why: they contain only some of Corosync's messages, in which a shutdown and a failure look the same.",
+		advice:  []string{"get the full log of {peers} around {at}, and run explain again with all logs"},
 	}
 	tokenOnly = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "The token, the nodes' regular sign of life, was lost at {clock}, but the same nodes went on together: nobody left, and nobody was fenced for it.",
-		because: "These logs do not show why, but they have no stall of a node, so the network is the first suspect.",
+		what:    "Corosync had a token timeout at {clock}, but the membership stayed the same: no node left, and no node was fenced because of it.",
+		because: "These logs do not show why. They show no stalled node, so the network is the first suspect.",
 		unknown: []string{"whether a path lost packets, or a node stalled too briefly to log it"},
 		advice:  []string{"if it happens again, measure all paths: run 'quorumwatch check' on a node"},
 	}
 	unexplainedReset = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "HA on {nodes} had stopped renewing the watchdog, and these logs do not show what led to that.",
-		unknown: []string{"what kept HA from renewing it: usually a lost quorum, or /etc/pve or a storage that hangs"},
-		advice:  []string{"get the full logs of all nodes from some minutes before {at}, and run this again"},
+		unknown: []string{"what prevented HA from renewing it: usually a loss of quorum, or a hanging /etc/pve or storage"},
+		advice:  []string{"get the full logs of all nodes from a few minutes before {at}, and run explain again"},
 	}
 	unexplainedTrouble = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "At {clock}, {nodes} logged \"{line}\"{times}: {meaning}.",
-		because: "These logs show that trouble, but not its cause.",
+		because: "These logs show that problem, but not its cause.",
 		unknown: []string{"what caused it, and what followed"},
-		advice:  []string{"get the full logs of all nodes from some minutes before {at} to some minutes after, and run this again"},
+		advice:  []string{"get the full logs of all nodes from a few minutes before {at} to a few minutes after, and run explain again"},
 	}
 	unknownWarning = &cause{
 		name: CauseUnknown, confidence: None,
-		what:    "At {clock}, {program} on {nodes} logged a warning or an error that quorumwatch does not know: \"{line}\".",
-		because: "It is the first thing to look at, because no other line shows a fault.",
-		unknown: []string{"what this line means, and whether it did any harm"},
-		advice:  []string{"search for the line in the sources and forums of {program}", "get the full logs of all nodes for {at}, and run this again"},
+		what:    "At {clock}, {program} on {nodes} logged a warning or an error that quorumwatch does not recognize: \"{line}\".",
+		because: "Look into this message first, because no other line shows a fault.",
+		unknown: []string{"what this message means, and whether it did any harm"},
+		advice:  []string{"search for the message in the source code and forums of {program}", "get the full logs of all nodes around {at}, and run explain again"},
 	}
 )

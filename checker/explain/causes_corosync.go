@@ -13,7 +13,7 @@ import (
 
 var configAdvice = []string{
 	"correct /etc/corosync/corosync.conf on {nodes} (corosync -t checks it), or copy it from a healthy node; " +
-		"then systemctl start corosync, or corosync-cfgtool -R if Corosync runs there",
+		"then systemctl start corosync, or corosync-cfgtool -R if Corosync is running there",
 	"if the file is wrong on all nodes, follow \"Repair corosync.conf without quorum\" in the runbooks",
 	"if the ring addresses are names, check that they resolve on {nodes} (/etc/hosts)",
 }
@@ -26,17 +26,17 @@ var corosyncCauses = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logs.CorosyncKilled)
 		},
-		what:    "Corosync, the program that holds the cluster together, crashed on {nodes}.",
-		why:     []string{"A node without Corosync has no quorum, and systemd does not start Corosync again by itself."},
+		what:    "Corosync crashed on {nodes}.",
+		why:     []string{"A node without Corosync has no quorum, and systemd does not restart Corosync automatically."},
 		reasons: (*Logs).crashReasons,
 		unknown: []string{"where in the program it crashed (coredumpctl info corosync may show it), and the version of libknet"},
-		advice:  []string{"install the updates, among them those of corosync and libknet1", "let your monitoring watch corosync.service"},
+		advice:  []string{"install the available updates, especially corosync and libknet1", "monitor corosync.service"},
 	},
 	{
 		name: CauseConfigVersion, confidence: Certain, kinds: []logs.Kind{logs.ConfigVersion},
 		until: []logs.Kind{logs.CorosyncStart}, reach: time.Minute, harm: grave,
-		what:    "Corosync refuses to run on {nodes}: the cluster's configuration was changed while the node was away.",
-		because: "Its corosync.conf has version {own}, that of the others {theirs}.",
+		what:    "Corosync refuses to run on {nodes}: the cluster's configuration was changed while the node was offline.",
+		because: "Its corosync.conf has version {own}, but the other nodes have version {theirs}.",
 		why:     []string{"The network works: the node reached the others, and left because of the difference."},
 		advice: []string{
 			"copy /etc/corosync/corosync.conf from a healthy node to {nodes}, then systemctl start corosync{restartPmxcfs}",
@@ -46,7 +46,7 @@ var corosyncCauses = []*cause{
 	{
 		name: CauseConfigError, confidence: Certain, kinds: []logs.Kind{logs.ConfigError}, reach: time.Minute, harm: serious,
 		what:    "Corosync on {nodes} rejects its configuration.",
-		because: "It gives the reason: {reason}.",
+		because: "The reason given is: {reason}.",
 		advice:  configAdvice,
 	},
 	{
@@ -61,7 +61,7 @@ var corosyncCauses = []*cause{
 		grade:   gradeExit,
 		what:    "Corosync does not start on {nodes}.",
 		because: "The reason is that {exit}.",
-		unknown: []string{"what is wrong: Corosync says it in the lines before it exits (journalctl -u corosync), and corosync -t repeats it"},
+		unknown: []string{"what is wrong: Corosync logs the reason just before it exits (journalctl -u corosync), and corosync -t repeats it"},
 		advice:  configAdvice,
 	},
 	{
@@ -81,8 +81,8 @@ var corosyncCauses = []*cause{
 				s.Kind == logs.CorosyncFailed && !slices.ContainsFunc(s.node.between(s.At.Add(-nearby), s.At.Add(nearby)), withStatus)
 		},
 		grade:   gradeExit,
-		what:    "Corosync does not start or gives up on {nodes}.",
-		because: "It ended by itself: {exit}.",
+		what:    "Corosync fails to start, or exits, on {nodes}.",
+		because: "It exited on its own: {exit}.",
 		why:     []string{"It did not crash: {line}"},
 		advice:  []string{"{remedy}"},
 	},
@@ -90,7 +90,7 @@ var corosyncCauses = []*cause{
 		name: CauseAuthKey, confidence: Certain, kinds: []logs.Kind{logs.AuthKey}, reach: time.Minute, harm: grave,
 		complete: blameKey,
 		what:     "{blamed} cannot communicate with the rest of the cluster, because its key or its crypto settings differ from theirs.",
-		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works.", "Corosync reads /etc/corosync/authkey when it starts, and at each reload of corosync.conf: one of the keys was changed at some time before."},
+		why:      []string{"Packets arrive on both sides and cannot be decrypted, so the network works.", "Corosync reads /etc/corosync/authkey when it starts, and at each reload of corosync.conf: one of the keys was changed at some earlier time."},
 		reasons:  (*Logs).keyReasons,
 		unknown:  []string{"who changed the key, and when"},
 		advice:   []string{"compare on all nodes: sha256sum /etc/corosync/authkey; copy it from a healthy node to {blamed} (mode 400), then systemctl restart corosync there; {restartCaution}"},
@@ -99,25 +99,25 @@ var corosyncCauses = []*cause{
 		name: CauseCorosyncStopped, kinds: []logs.Kind{logs.CorosyncStops, logs.CorosyncStop, logs.CorosyncSignal},
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		when: stoppedAlone, grade: gradeStop,
-		what: "Somebody {stopped} Corosync, the program that holds the cluster together, on {nodes}.",
+		what: "Somebody {stopped} Corosync on {nodes}.",
 		reasons: func(l *Logs, f *fault) []statement {
 			why := "Corosync exited cleanly and on request: it did not crash."
 			if f.confidence == Possible {
-				why = "No line shows that Corosync obeyed. It may have hung before, and the stop was an attempt to repair that."
+				why = "The logs do not show that Corosync exited. It may have been hanging already, and the stop may have been an attempt to fix that."
 			}
 			return append(l.tell(f, why), l.notDisarmed(f)...)
 		},
 		unknown: []string{"who stopped it, and why"},
 		pveAdvice: []string{
-			"before such work, " + disarmHA + ", or put the node into maintenance and wait until its log has \"watchdog closed (disabled)\"",
+			"before such work, " + disarmHA + ", or put the node into maintenance mode and wait until its log shows \"watchdog closed (disabled)\"",
 		},
 	},
 	{
 		name: CauseCorosyncStopped, confidence: Certain, kinds: []logs.Kind{logs.CorosyncKilled},
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		when:    func(l *Logs, s *sign) bool { return !l.lostBefore(s.node, s.At) }, // Otherwise it was the repair.
-		what:    "Somebody killed Corosync, the program that holds the cluster together, on {nodes} with systemctl.",
-		why:     []string{"It did not crash; if it hung before, this was the repair: the logs of the other nodes show that."},
+		what:    "Somebody killed Corosync on {nodes} with systemctl.",
+		why:     []string{"It did not crash. If it was already hanging, killing it was the fix; the logs of the other nodes would show that."},
 		unknown: []string{"who killed it, and why"},
 	},
 	{
@@ -126,9 +126,9 @@ var corosyncCauses = []*cause{
 		when: func(l *Logs, s *sign) bool {
 			return !s.around(nearby, logs.CorosyncStop, logs.CorosyncStops, logs.CorosyncSignal, logs.ConfigVersion) && stoppedAlone(l, s)
 		},
-		what:    "Corosync, the program that holds the cluster together, ended on {nodes} at {clock}, in an orderly way.",
-		unknown: []string{"who or what ended it"},
-		advice:  []string{"get the full log of {nodes} from some minutes before {at}, and run this again: Corosync's lines just before show what ended it"},
+		what:    "Corosync exited cleanly on {nodes} at {clock}.",
+		unknown: []string{"who or what stopped it"},
+		advice:  []string{"get the full log of {nodes} from a few minutes before {at}, and run explain again: the preceding Corosync messages show what stopped it"},
 	},
 	leftCleanly,
 }
@@ -152,7 +152,7 @@ var leftCleanly = &cause{
 	},
 	what:    "{peers} left the cluster cleanly: somebody shut it down, or stopped its Corosync.",
 	unknown: []string{"whether the whole node was shut down, or Corosync alone: the full log of {peers} would show it"},
-	advice:  []string{"get the full log of {peers} for {at}, and run this again with all logs"},
+	advice:  []string{"get the full log of {peers} around {at}, and run explain again with all logs"},
 }
 
 // wholeRing reports whether the log has more than a search for members finds: the other lines of a new ring, or those
@@ -166,16 +166,16 @@ var asides = []*cause{
 	carrierAlone,
 	{
 		name: CauseAuthKey, detail: detailForeign, confidence: Possible, kinds: []logs.Kind{logs.ForeignPacket}, local: true, recurs: 24 * time.Hour,
-		what:    "Corosync on {nodes} gets packets that are not of its cluster, and throws them away; that alone does the cluster no harm.",
-		because: "Usually another Corosync with other settings sends them: on a removed node, or on the host of the QDevice.",
+		what:    "Corosync on {nodes} receives packets that do not belong to its cluster, and discards them. That alone does not harm the cluster.",
+		because: "They usually come from another Corosync with different settings, on a removed node or on the QDevice host.",
 		why:     []string{"It logged: {line}"},
 		unknown: []string{"who sends them, and whether that is a node that should be a member"},
-		advice: []string{fmt.Sprintf("find the sender (tcpdump -ni any udp portrange %d-%d); if it is no node, stop its Corosync, "+
+		advice: []string{fmt.Sprintf("find the sender (tcpdump -ni any udp portrange %d-%d); if it is not a cluster node, stop its Corosync, "+
 			"and otherwise give it the cluster's corosync.conf and authkey", corosync.DefaultPort, corosync.LastDefaultPort)},
 	},
 	{
 		name: CauseConfigError, confidence: Likely, kinds: []logs.Kind{configIgnored}, local: true,
-		what:    "Corosync on {nodes} does not use a part of corosync.conf.",
+		what:    "Corosync on {nodes} ignores part of corosync.conf.",
 		because: "The log gives the reason: {meaning}.",
 		why:     []string{"It logged: {line}"},
 	},
@@ -241,9 +241,9 @@ type exit struct {
 }
 
 const (
-	alreadyRuns = "find the Corosync that runs already (pgrep -a corosync); if it was started by hand, end it, then systemctl start corosync"
+	alreadyRuns = "find the Corosync that is already running (pgrep -a corosync); if it was started by hand, stop it, then systemctl start corosync"
 	diskRemedy  = "check that /var/lib/corosync and /run exist, can be written and have space (df -h), then systemctl start corosync"
-	readReason  = "read the lines before it (journalctl -u corosync), or start it in the foreground to see the reason: corosync -f"
+	readReason  = "read the preceding messages (journalctl -u corosync), or start it in the foreground to see the reason: corosync -f"
 )
 
 var exits = map[int]exit{
@@ -253,7 +253,7 @@ var exits = map[int]exit{
 	16: {reason: "its directory /var/lib/corosync is missing", remedy: diskRemedy},
 	17: {reason: "it cannot use its lock file", remedy: diskRemedy},
 	18: {reason: "another Corosync is already running", remedy: alreadyRuns},
-	20: {reason: "one of its services does not load, usually for an error in the quorum section or the nodelist", ofConfig: true, vague: true},
+	20: {reason: "one of its services does not load, usually because of an error in the quorum section or the nodelist", ofConfig: true, vague: true},
 	21: {reason: "it cannot store its ring id, because the disk is full or read-only", remedy: diskRemedy},
 }
 
@@ -269,7 +269,7 @@ func (s *sign) exit() exit {
 	status := s.exitStatus()
 	e, known := exits[status]
 	if !known {
-		e = exit{reason: "these lines do not give the reason", remedy: readReason, vague: true}
+		e = exit{reason: "these logs do not give the reason", remedy: readReason, vague: true}
 	}
 	if status != 0 {
 		e.reason += fmt.Sprintf(" (exit status %d)", status)
@@ -318,7 +318,7 @@ func (l *Logs) keyReasons(f *fault) []statement {
 func (l *Logs) crashReasons(f *fault) (out []statement) {
 	for _, s := range f.signs {
 		if strings.HasPrefix(s.Value("file"), "libknet") {
-			out = append(out, f.say(one(s), "It crashed inside libknet, the library that carries its packets.")...)
+			out = append(out, f.say(one(s), "It crashed inside libknet, its network library.")...)
 		}
 	}
 	for _, n := range f.nodes {

@@ -24,7 +24,7 @@ var hostCauses = []*cause{
 		why:     []string{"Its driver reported it: {line}"},
 		unknown: []string{"whether the card, its driver or its firmware is at fault"},
 		advice: []string{
-			"switch off segmentation offload on the card (ethtool -K CARD tso off gso off), or use another card",
+			"disable segmentation offload on the card (ethtool -K CARD tso off gso off), or use another card",
 			changeMark + "add a second Corosync link over another card and switch",
 		},
 	},
@@ -36,7 +36,7 @@ var hostCauses = []*cause{
 		},
 		unknown: []string{"where the loop is"},
 		advice: []string{
-			"look for a device with two connections to the network (an access point with both Ethernet and Wi-Fi, a second patch cable), and switch on loop protection or STP",
+			"look for a device with two connections to the network (an access point with both Ethernet and Wi-Fi, a second patch cable), and enable loop protection or STP",
 			changeMark + "add a dedicated Corosync link on another switch",
 		},
 	},
@@ -49,9 +49,9 @@ var hostCauses = []*cause{
 		name: CauseKernelPanic, confidence: Likely, kinds: []logs.Kind{logs.Oops}, reach: quietPeriod, stopsHost: true, harm: serious,
 		when:    func(_ *Logs, s *sign) bool { return !s.node.has(s.At, s.At.Add(quietPeriod), logs.Panic) },
 		what:    "The kernel of {nodes} crashed at {clock} with an oops: \"{line}\".",
-		why:     []string{"After an oops the kernel may keep running, but it is damaged, and often freezes."},
-		unknown: []string{"which driver or hardware is at fault: the lines with RIP and Call Trace after it name the code"},
-		advice:  []string{"restart {nodes} if it still runs; install the newest kernel, or boot the previous one", "if the place of the crash differs each time, test the memory"},
+		why:     []string{"After an oops the kernel may keep running, but it is unstable, and often freezes."},
+		unknown: []string{"which driver or hardware is at fault: the RIP and Call Trace lines that follow name the code"},
+		advice:  []string{"restart {nodes} if it still runs; install the newest kernel, or boot the previous one", "if the crash location differs each time, test the memory"},
 	},
 	{
 		name: CauseClockStep, confidence: Likely, kinds: []logs.Kind{logs.ClockStepped}, local: true, provesReset: true,
@@ -62,8 +62,8 @@ var hostCauses = []*cause{
 	{
 		name: CauseClockStep, confidence: Likely, kinds: []logs.Kind{logs.ClockStepped}, local: true,
 		when:   func(_ *Logs, s *sign) bool { return stepOf(s.Event).Abs() >= largeStep && !s.expiresWatchdog() },
-		what:   "The clock of {nodes} was {step}, and was set at {clock}.",
-		why:    []string{"Programs take such a step for a pause, or for time that runs backwards."},
+		what:   "The clock of {nodes} was {step}, and was corrected at {clock}.",
+		why:    []string{"Programs interpret such a step as a pause, or as time running backwards."},
 		advice: []string{"check the BIOS clock and its battery, and that chrony reaches its servers early at boot"},
 	},
 	{
@@ -71,13 +71,13 @@ var hostCauses = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return !s.node.has(s.At.Add(-quietPeriod), s.At, slices.Concat(lastWords, []logs.Kind{logs.Shutdown, logs.Panic})...)
 		},
-		what:    "{nodes} stopped suddenly after {clock}: a freeze, a loss of power or the reset button.",
+		what:    "{nodes} stopped suddenly after {clock}: the cause was a freeze, a power failure or the reset button.",
 		because: "Its next boot began with a clock that was behind.",
 		why:     []string{"There is no shutdown, no watchdog and no panic in the log before it ends."},
-		unknown: []string{"when {nodes} was back: the times of the next boot are wrong, and no line shows by how much"},
+		unknown: []string{"when {nodes} was back: the times of the next boot are wrong, and the logs do not show by how much"},
 		advice: []string{
 			"read the event log of the node's management board (BMC, iDRAC, iLO): it shows power and hardware events",
-			"check the BIOS clock and its battery: without it, a loss of power sets the clock back",
+			"check the BIOS clock and its battery: without it, a power failure sets the clock back",
 		},
 	},
 	{
@@ -121,11 +121,11 @@ var hostCauses = []*cause{
 var (
 	freeze = &cause{
 		name: CauseHostHang, confidence: Possible, reach: time.Hour, stopsHost: true, ofHost: true,
-		what:    "{nodes} stopped suddenly: a freeze, a loss of power or the reset button.",
-		because: "Its log ends without showing which.",
+		what:    "{nodes} stopped suddenly: the cause was a freeze, a power failure or the reset button.",
+		because: "Its log ends without showing which of these it was.",
 		why:     []string{"There is no shutdown, no watchdog and no panic in the log before it ends."},
 		reasons: (*Logs).stopReasons,
-		unknown: []string{"freeze, power loss and reset button look alike in a log"},
+		unknown: []string{"whether it was a freeze, a power failure or the reset button: they look the same in a log"},
 		advice: []string{
 			"read the event log of the node's management board (BMC, iDRAC, iLO): it shows power and hardware events",
 			"check memory, temperatures and power supply; update BIOS and microcode",
@@ -134,8 +134,8 @@ var (
 	}
 	stopInShutdown = &cause{
 		name: CauseHostHang, confidence: Possible, reach: time.Hour, stopsHost: true,
-		what:    "{nodes} stopped suddenly in the middle of a shutdown: a loss of power, the reset button or a freeze.",
-		because: "Its log ends without showing which.",
+		what:    "{nodes} stopped suddenly in the middle of a shutdown: the cause was a power failure, the reset button or a freeze.",
+		because: "Its log ends without showing which of these it was.",
 		why:     []string{"The shutdown had begun, but the log ends before Corosync was stopped."},
 		reasons: (*Logs).stopReasons,
 		unknown: []string{"whether somebody cut the power or pressed the reset button, because the shutdown took long"},
@@ -151,7 +151,7 @@ var (
 		reasons: (*Logs).stopReasons,
 		unknown: []string{"whether the power supply, the socket or a fuse failed, or somebody pulled the plug; a freeze until somebody cut the power looks the same in a log"},
 		advice: []string{
-			"read the event log of the node's management board (BMC, iDRAC, iLO); if it was off itself for that time, standby power was gone too",
+			"read the event log of the node's management board (BMC, iDRAC, iLO); if the board itself was off during that time, standby power was lost too",
 			"check the circuit and the power supply, not the cluster",
 		},
 	}
@@ -159,12 +159,12 @@ var (
 		name: CausePowerLoss, confidence: Likely, reach: time.Hour, stopsHost: true,
 		grade:   gradeCommonDowntime,
 		what:    "{nodes} stopped suddenly, most likely because the power failed.",
-		because: "They stopped together, without a shutdown, a watchdog or a panic in their logs, so something failed that they share.",
+		because: "They stopped together, without a shutdown, a watchdog or a panic in their logs, so a component that they share has failed.",
 		reasons: (*Logs).stopReasons,
 		unknown: []string{"whether a circuit, a power strip or a UPS failed, or the host of these nodes if they are virtual machines"},
 		advice: []string{
 			"check the circuit that {nodes} share, and put them behind a UPS",
-			"read the event logs of their management boards (BMC, iDRAC, iLO) for {at}",
+			"read the event logs of their management boards (BMC, iDRAC, iLO) around {at}",
 		},
 	}
 	otherWatchdog = &cause{
@@ -178,18 +178,18 @@ var (
 			}
 			return Likely
 		},
-		what:    "The sign of it is a line of {program}: \"{line}\".",
-		why:     []string{"The log has no line in which HA's watchdog runs out. Any program that opens /dev/watchdog and then does not feed it resets the node, with or without quorum."},
+		what:    "The evidence is a message from {program}: \"{line}\".",
+		why:     []string{"The log does not show the HA watchdog expiring. Any program that opens /dev/watchdog and then does not feed it resets the node, with or without quorum."},
 		reasons: (*Logs).stopReasons,
-		unknown: []string{"which program had the watchdog device, unless a line names it"},
+		unknown: []string{"which program held the watchdog device, unless a log line names it"},
 		advice: []string{
-			"find the program that has the device: fuser -v /dev/watchdog*; look at the watchdog package (/etc/watchdog.conf), RuntimeWatchdogSec of systemd, agents of the server's vendor, and privileged containers",
+			"find the program that holds the device: fuser -v /dev/watchdog*; look at the watchdog package (/etc/watchdog.conf), RuntimeWatchdogSec of systemd, the server vendor's agents, and privileged containers",
 			"read the event log of the node's management board (ipmitool sel list; ipmitool mc watchdog get)",
 		},
 	}
 )
 
-// gradeCommonDowntime doubts a loss of power if HA may have reset the nodes: its last lines often do not reach the disk.
+// gradeCommonDowntime doubts a power failure if HA may have reset the nodes: its last lines often do not reach the disk.
 // HA resets each node by its own timer, so not all in the same second.
 func gradeCommonDowntime(_ *Logs, f *fault) Confidence {
 	for _, e := range f.ends {

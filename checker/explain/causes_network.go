@@ -14,12 +14,12 @@ import (
 var (
 	cut = &cause{
 		name:      CauseNetworkCut,
-		what:      "The network between {between} failed at {clock}: nothing passed {for}.",
+		what:      "The network between {between} failed at {clock}: no packets got through {for}.",
 		because:   "{culprit}",
 		reasons:   (*Logs).networkReasons,
-		unknown:   []string{"which part of the network failed (switch, cable, line), and why"},
+		unknown:   []string{"which part of the network failed (switch, cable, uplink), and why"},
 		advice:    []string{secondLink, switchLog},
-		pveAdvice: []string{"until the links are independent, leave guests that do not need HA out of it: Proxmox VE fences only nodes with HA guests"},
+		pveAdvice: []string{"until the links are independent, do not put guests under HA unless they need it: Proxmox VE only fences nodes with HA guests"},
 	}
 	oneLink = &cause{
 		name:    CauseNetworkCut,
@@ -27,18 +27,18 @@ var (
 		because: "It is only one of the cluster's links.",
 		reasons: (*Logs).networkReasons,
 		unknown: []string{"which part of link {linkNumber} failed (card, cable, switch, VLAN), and why"},
-		advice:  []string{"check link {linkNumber} between {between} (corosync-cfgtool -n); while it is down, the next failure of a link can split the cluster"},
+		advice:  []string{"check link {linkNumber} between {between} (corosync-cfgtool -n); while it is down, another link failure can partition the cluster"},
 	}
 	lossy = &cause{
 		name:    CausePacketLoss,
-		what:    "The network between {between} loses packets{link}, so that contact is repeatedly lost and restored.",
+		what:    "The network between {between} loses packets{link}, so contact is repeatedly lost and restored.",
 		because: "{flaps}",
 		reasons: (*Logs).networkReasons,
-		unknown: []string{"how much is lost, and in which direction: both ends log the same"},
+		unknown: []string{"how high the packet loss is, and in which direction: both ends log the same messages"},
 		advice: []string{
 			"check the path between {between}{link}: cables, ports and their error counters, VPN, provider",
 			"measure both directions separately: run 'quorumwatch check' on a node",
-			"if the path is sound, another device may have the address of a node: on each, run arping -D -c 3 -I INTERFACE ADDRESS",
+			"if the path is healthy, another device may be using a node's address: on each node, run arping -D -c 3 -I INTERFACE ADDRESS",
 			secondLink,
 		},
 	}
@@ -48,7 +48,7 @@ var (
 const stuckRetransmits = 20
 
 var (
-	mtuWhy    = []string{"/etc/pve probably hangs on all nodes meanwhile, although they have quorum."}
+	mtuWhy    = []string{"In the meantime, /etc/pve probably hangs on all nodes, although they have quorum."}
 	mtuAdvice = []string{
 		"test all paths between nodes in both directions: ping -M do -s 1472 ADDRESS (8972 with jumbo frames)",
 		changeMark + "and until the path is repaired, set totem.knet_mtu in corosync.conf to the largest ping that passes, or less",
@@ -61,7 +61,7 @@ var (
 var ringSymptoms = []*cause{
 	{
 		name: CauseNetworkCut, confidence: Likely, kinds: []logs.Kind{logs.CannotForm}, symptom: true,
-		what:    "Corosync on {nodes} cannot reach any other node: a firewall blocks it, an interface is down, or the network is cut.",
+		what:    "Corosync on {nodes} cannot reach any other node: a firewall blocks it, an interface is down, or the network is partitioned.",
 		why:     []string{"Corosync reported it: {line}"},
 		unknown: []string{"what blocks the packets"},
 		advice: []string{fmt.Sprintf("check that the interface is up (ip address), and that the firewall lets UDP ports %d to %d pass between the nodes",
@@ -76,22 +76,22 @@ var ringSymptoms = []*cause{
 	},
 	{
 		name: CauseFailedToReceive, confidence: Likely, kinds: []logs.Kind{logs.FailedToReceive}, reach: time.Minute, harm: serious,
-		what:    "Corosync on {nodes} gave up at {clock} with the error FAILED TO RECEIVE: the token kept coming, but a message that it had asked for again and again did not.",
+		what:    "Corosync on {nodes} gave up at {clock} with the error FAILED TO RECEIVE: the token kept coming, but a message that it had repeatedly requested did not.",
 		because: "A node leaves the ring after that.",
-		why:     []string{"The token is small and goes from node to node; messages can be large, and with multicast take another way. Only they were lost or late."},
-		unknown: []string{"whether the messages were dropped (packet size, multicast, a firewall) or only delayed: a packet capture on both nodes shows it"},
+		why:     []string{"The token is small and passes from node to node. Messages can be large, and take a different route with multicast. Only the messages were lost or late."},
+		unknown: []string{"whether the messages were dropped (packet size, multicast, a firewall) or only delayed: a packet capture on both nodes would show it"},
 		advice: []string{
 			mtuAdvice[0],
 			"with transport udp, check multicast (IGMP snooping and a querier)",
 			changeMark + "change from transport udp to knet or udpu",
-			"look for what delays or reorders packets: a bond that balances, an overloaded hypervisor",
+			"look for what delays or reorders packets: a load-balancing bond, an overloaded hypervisor",
 		},
 	},
 	{
 		name: CauseKnetFault, confidence: Possible, kinds: []logs.Kind{logs.MTUSearchFailed}, symptom: true,
-		what:    "libknet, the library that carries Corosync's packets, cannot determine the packet size (MTU) on {nodes}.",
-		because: "It does not use a link without one.",
-		why:     []string{"Its search did not end: {line}", "That happens if the MTU changes meanwhile, or by a fault of old versions of libknet, above all with a very large MTU. The line does not show that packets are dropped."},
+		what:    "libknet, Corosync's network library, cannot determine the path MTU on {nodes}.",
+		because: "It does not use a link whose MTU is unknown.",
+		why:     []string{"Its MTU discovery did not finish: {line}", "That happens if the MTU changes during discovery, or because of a bug in old versions of libknet, especially with a very large MTU. This message does not show that packets are dropped."},
 		unknown: append([]string{"the MTU of the interfaces on all nodes (ip link), and whether the nodes had quorum"}, knetUnknown...),
 		advice:  []string{knetUpdate, "give the interfaces of all nodes the same MTU, and try 1500 if it is larger"},
 	},
@@ -100,21 +100,21 @@ var ringSymptoms = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return s.count >= 5 && s.last.Sub(s.At) >= clockNoise && !s.node.has(s.At, s.last.Add(5*time.Second), logs.LinkUp)
 		},
-		what:    "libknet, the library that carries Corosync's packets, throws away the packets of {peer} on {nodes}, although they arrive: it does not count that node as reachable.",
-		why:     []string{"It keeps logging: {line}", "That is normal for a moment while a link comes up. If it goes on, it is a known fault of libknet after a flood or losses on the network."},
-		unknown: append([]string{"whether {peer} receives the packets of {nodes}: its log shows it"}, knetUnknown...),
+		what:    "libknet, Corosync's network library, discards the packets from {peer} on {nodes}, although they arrive: it does not consider that node reachable.",
+		why:     []string{"It keeps logging: {line}", "That is normal for a moment while a link comes up. If it persists, it is a known libknet bug that follows a flood or packet loss on the network."},
+		unknown: append([]string{"whether {peer} receives the packets from {nodes}: its log would show it"}, knetUnknown...),
 		advice:  []string{"restart Corosync on {nodes}; {restartCaution}", knetUpdate},
 	},
 	{
 		name: CauseKnetFault, confidence: Possible, kinds: []logs.Kind{logs.NoLinks}, symptom: true, when: upButUnused,
-		what:    "A link from {nodes} to {peer} came up at {clock}, yet libknet, the library that carries Corosync's packets, has no active link to that node.",
-		why:     []string{"libknet uses a link only once it has found its packet size (MTU), and that search fails if large packets vanish, or by a fault of libknet."},
+		what:    "A link from {nodes} to {peer} came up at {clock}, yet libknet, Corosync's network library, has no active link to that node.",
+		why:     []string{"libknet only uses a link once it has discovered its MTU. That discovery fails if large packets are dropped, or because of a libknet bug."},
 		unknown: knetUnknown,
 		advice:  []string{"look at the links and their MTU: corosync-cfgtool -n", mtuAdvice[0], knetUpdate},
 	},
 	{
 		name: CauseKnetFault, confidence: Likely, kinds: []logs.Kind{logs.KnetError}, symptom: true,
-		what:    "libknet, the library that carries Corosync's packets, has an error on {nodes}.",
+		what:    "libknet, Corosync's network library, reported an error on {nodes}.",
 		because: "The log gives the reason: {meaning}.",
 		why:     []string{"It reported: {line}"},
 		unknown: knetUnknown,
@@ -126,9 +126,9 @@ var ringSymptoms = []*cause{
 			linkFailed := s.last.Sub(s.At) < briefDowntime && len(l.signs(s.At.Add(-briefDowntime), s.last.Add(briefDowntime), logs.LinkDown)) > 0
 			return s.count >= stuckRetransmits && !linkFailed && !s.node.has(s.At, s.last.Add(nearby), logs.FailedToReceive)
 		},
-		what:    "Some messages between the nodes do not arrive, although they are sent again and again, while others do.",
+		what:    "Some messages between the nodes never arrive despite repeated retransmission, while others do.",
 		because: "Perhaps large packets are dropped on the path.",
-		why:     []string{"The same few messages are requested again and again, while the links stay up: small packets pass."},
+		why:     []string{"The same few messages are requested repeatedly, while the links stay up: small packets pass."},
 		pveWhy:  mtuWhy,
 		unknown: []string{
 			"whether packet size is the reason (a defect that always drops the same packets looks the same), and which path is affected",
@@ -151,7 +151,7 @@ func upButUnused(_ *Logs, s *sign) bool {
 	return cameUp && !wentDown && !recovered && !s.around(15*time.Second, logs.CorosyncStart, logs.CorosyncStop)
 }
 
-var deviceWhy = []string{"Without the device's vote the cluster runs as long as enough nodes do. With an even number of nodes, it loses quorum when half of them are gone."}
+var deviceWhy = []string{"Without the QDevice's vote, the cluster keeps running as long as enough nodes are up. With an even number of nodes, it loses quorum when half of them are gone."}
 
 // deviceCauses are the reasons for which the quorum device gives no vote.
 var deviceCauses = []*cause{
@@ -160,49 +160,49 @@ var deviceCauses = []*cause{
 		when:     func(l *Logs, s *sign) bool { return deviceInUse(l, s) && !s.around(clockNoise, deviceStops) },
 		complete: func(_ *Logs, f *fault) { f.to = instants.Later(f.to, f.nodes[0].until()) },
 		grade:    gradeDeviceFailure,
-		what:     "The QDevice gives no vote.",
+		what:     "The QDevice is not providing its vote.",
 		because:  "On {nodes}, {meaning}{times}.",
 		why:      append([]string{"It reported: {line}"}, deviceWhy...),
-		advice:   []string{"read why: journalctl -u corosync-qdevice -u corosync-qnetd; if certificates are missing, set the device up again while all nodes are online ({setUpDevice})"},
+		advice:   []string{"find the reason: journalctl -u corosync-qdevice -u corosync-qnetd; if certificates are missing, set the QDevice up again while all nodes are online ({setUpDevice})"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Certain, kinds: []logs.Kind{logs.DeviceRefused}, symptom: true, local: true, ofDevice: true,
-		what: "The QDevice gives no vote, as the log of {nodes} shows: {meaning}.",
-		why:  append([]string{"The server can be reached, but the two ends do not accept each other.", "The log has: {line}"}, deviceWhy...),
+		what: "The QDevice is not providing its vote, as the log of {nodes} shows: {meaning}.",
+		why:  append([]string{"The server can be reached, but the two ends do not accept each other.", "The log shows: {line}"}, deviceWhy...),
 		advice: []string{
 			"compare both ends: corosync-qdevice-tool -sv on the nodes, corosync-qnetd-tool -lv on the server",
-			"for a fault of certificates, check the clocks, and set the device up again while all nodes are online ({setUpDevice}); two clusters on one server need different names",
+			"for a certificate error, check the clocks, and set the QDevice up again while all nodes are online ({setUpDevice}); two clusters on one server need different names",
 		},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceUnreachable}, symptom: true, local: true, ofDevice: true,
 		when:    deviceInUse,
 		retries: true,
-		what:    "The QDevice gives no vote to {nodes}: its server, corosync-qnetd, cannot be reached or does not answer.",
+		what:    "The QDevice is not providing its vote to {nodes}: its server, corosync-qnetd, cannot be reached or does not answer.",
 		why:     append([]string{"corosync-qdevice reported: {line}"}, deviceWhy...),
-		unknown: []string{"whether corosync-qnetd is not running, a firewall blocks it, or the path to it is down: the log of the server shows it"},
+		unknown: []string{"whether corosync-qnetd is not running, a firewall blocks it, or the path to it is down: the server's log would show it"},
 		advice:  []string{"on the server: systemctl status corosync-qnetd; from {nodes}: check that TCP port 5403 of the server can be reached", "do not restart a node until the vote is back (corosync-quorumtool -s shows V, not NV)"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceLost}, symptom: true, local: true, ofDevice: true,
 		when:   deviceInUse,
-		what:   "The QDevice gives no vote to {nodes}: corosync-qdevice on that node has stopped or hangs.",
+		what:   "The QDevice is not providing its vote to {nodes}: corosync-qdevice on that node has stopped or hangs.",
 		why:    deviceWhy,
 		advice: []string{"on {nodes}: systemctl status corosync-qdevice, and start it again"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Likely, kinds: []logs.Kind{logs.DeviceVote}, symptom: true, local: true, ofDevice: true,
 		when:    func(_ *Logs, s *sign) bool { return s.Value("vote") == voteDenied },
-		what:    "The QDevice denied its vote to {nodes}: its server chose another part of the cluster, or the node's heuristics failed.",
-		unknown: []string{"which part got the vote: corosync-qnetd-tool -lv on the server shows it"},
+		what:    "The QDevice denied its vote to {nodes}: its server chose another partition of the cluster, or the node's heuristics failed.",
+		unknown: []string{"which partition got the vote: corosync-qnetd-tool -lv on the server shows it"},
 		advice:  []string{"check the heuristics and the tie breaker in the quorum section of corosync.conf; change them only while all nodes are online"},
 	},
 	{
 		name: CauseQuorumDevice, confidence: Possible, kinds: []logs.Kind{logs.DeviceClientLost}, symptom: true, local: true, ofDevice: true,
-		what:    "The server of the QDevice, {nodes}, lost a node, which has no vote from it until it connects again.",
+		what:    "The QDevice server, {nodes}, lost its connection to a node. That node does not get the QDevice's vote until it reconnects.",
 		why:     []string{"corosync-qnetd reported: {line}"},
-		unknown: []string{"whether that node failed, the path to it, or its certificate: its own log shows it"},
-		advice:  []string{"get the logs of the nodes for {at}, and run this again"},
+		unknown: []string{"whether the node, the path to it, or its certificate failed: its own log would show it"},
+		advice:  []string{"get the logs of the nodes around {at}, and run explain again"},
 	},
 }
 

@@ -31,15 +31,15 @@ var fencing = &cause{
 	grade:   gradeFencing,
 	what:    "{fenceReason}",
 	why:     []string{"Pacemaker fences a node whose state it cannot know, or on which a resource does not stop, so that its resources can start elsewhere."},
-	unknown: []string{"what led to it, unless the reason names it: the lines of Corosync and of the resource agents before {at} show it"},
-	advice:  []string{"look at the history of fencing and at failed actions: stonith_admin --history '*' --verbose; crm_mon -1 --failcounts"},
+	unknown: []string{"what led to it, unless the reason names it: the messages of Corosync and the resource agents before {at} would show it"},
+	advice:  []string{"look at the fencing history and at failed actions: stonith_admin --history '*' --verbose; crm_mon -1 --failcounts"},
 }
 
 var fencedForStop = &cause{
 	name: CauseFencing, detail: detailStop, kinds: []logs.Kind{logs.StopFailed}, harm: serious, symptom: true, fences: true,
 	grade:   gradeFencing,
 	what:    "Pacemaker fences {blamed} because the resource {resource} did not stop there{timeout}.",
-	because: "That is a fault of the resource, not of the cluster: Pacemaker cannot start it elsewhere while it may still run.",
+	because: "That is a fault of the resource, not of the cluster: Pacemaker cannot start it elsewhere while it may still be running.",
 	reasons: func(l *Logs, f *fault) []statement {
 		i := slices.IndexFunc(f.signs, (*sign).ownReason)
 		if i < 0 {
@@ -47,7 +47,7 @@ var fencedForStop = &cause{
 		}
 		return f.say(one(f.signs[i]), "%s", l.expand(reasonOfPacemaker, f.signs[i], nil))
 	},
-	unknown: []string{"why {resource} did not stop: the lines of its resource agent and of its service show it"},
+	unknown: []string{"why {resource} did not stop: the messages of its resource agent and its service would show it"},
 	advice: []string{
 		"find in the log of {resource} on {blamed} why it did not stop at {at}; if it only needs longer, raise the timeout of its stop operation",
 		"look at the failed actions: crm_mon -1 --failcounts",
@@ -87,7 +87,7 @@ var selfFenced = &cause{
 	what:    "SBD on {nodes} reported at {clock}: \"{line}\" ({meaning}).",
 	why:     []string{"SBD fences its own node when it can rely neither on its shared disks nor on Pacemaker with quorum."},
 	unknown: []string{"why SBD lost its disks or Pacemaker"},
-	advice:  []string{"check the paths to the SBD disks (sbd -d DEVICE dump; multipath -ll), and that SBD's timeouts are longer than a failover of a path"},
+	advice:  []string{"check the paths to the SBD disks (sbd -d DEVICE dump; multipath -ll), and that SBD's timeouts are longer than a path failover"},
 }
 
 var sbdWithoutDisk = &cause{

@@ -13,7 +13,7 @@ import (
 // pmxcfsRuns are the messages that show that pmxcfs runs again.
 var pmxcfsRuns = []logs.Kind{logs.PmxcfsStart, logs.PmxcfsQuorum, logs.PmxcfsMembers, logs.ConfigLoaded}
 
-const lockInPmxcfs = "HA renews its lock in /etc/pve, and without that it cannot renew the watchdog, even with quorum and a working network."
+const lockInPmxcfs = "HA renews its lock through /etc/pve. If that fails, it cannot renew the watchdog, even with quorum and a working network."
 
 // guestsAtStake is unknown about a node with a full disk, unless it was fenced.
 var guestsAtStake = "whether HA guests run on {nodes}: HA could not renew its lock either, and would fence the node after " + watchdogTimeout
@@ -24,20 +24,20 @@ var proxmoxCauses = []*cause{
 		name: CauseDiskFull, confidence: Certain, kinds: []logs.Kind{logs.PmxcfsDisk},
 		until: []logs.Kind{logs.PmxcfsStart}, harm: serious, local: true,
 		what:    "The disk of {nodes} is full or broken ({error}), so nothing under /etc/pve can be changed there.",
-		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all fail until pve-cluster is restarted, with or without quorum."},
+		why:     []string{"/etc/pve is a database on the root disk: once a write has failed, all writes fail until pve-cluster is restarted, with or without quorum."},
 		unknown: []string{"what filled the disk"},
-		advice:  []string{"free space on / (df -h /, journalctl --disk-usage; on ZFS: zfs list -o space), then systemctl restart pve-cluster", "let your monitoring warn of disks that are 80 % full"},
+		advice:  []string{"free space on / (df -h /, journalctl --disk-usage; on ZFS: zfs list -o space), then systemctl restart pve-cluster", "set up an alert for disks that are 80 % full"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.WatchdogAbandoned}, local: true, provesReset: true, ofHost: true,
-		what:    "{holder} died or was killed on {nodes} while it held the watchdog, and that fences a node within seconds.",
+		what:    "{holder} died or was killed on {nodes} while it held the watchdog, which gets a node fenced within seconds.",
 		why:     []string{"This can happen without a quorum loss or a network fault."},
 		unknown: []string{"what terminated the daemon, unless an earlier line shows it"},
 		advice:  []string{"never kill pve-ha-lrm, watchdog-mux or another program that holds the watchdog; stop them with systemctl", "check whether memory ran out before the fence"},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Certain, kinds: []logs.Kind{logs.NoWatchdog}, local: true, harm: serious,
-		what:    "HA does not work on {nodes}: {program} ended at {clock}, because it cannot reach watchdog-mux ({error}).",
+		what:    "HA does not work on {nodes}: {program} exited at {clock}, because it cannot reach watchdog-mux ({error}).",
 		unknown: []string{"why watchdog-mux does not run: usually it cannot open the watchdog device"},
 		advice:  []string{"on {nodes}: journalctl -u watchdog-mux; ls -l /dev/watchdog*; then systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"},
 	},
@@ -45,7 +45,7 @@ var proxmoxCauses = []*cause{
 		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{logs.PmxcfsUnstopped}, local: true, ofHost: true,
 		symptom: true, // The stop is often an attempt to repair another fault.
 		when:    func(_ *Logs, s *sign) bool { return !s.node.shuttingDown(s.At) },
-		what:    "pmxcfs, the program behind /etc/pve, hung on {nodes}: it did not obey a stop or a restart, and systemd killed it at {clock}.",
+		what:    "pmxcfs (the /etc/pve file system) hung on {nodes}: it did not respond to a stop or restart request, and systemd killed it at {clock}.",
 		unknown: []string{"since when it hung, and why"},
 		advice:  hangAdvice,
 	},
@@ -54,8 +54,8 @@ var proxmoxCauses = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return !s.node.shuttingDown(s.At) && !s.around(time.Second, logs.PmxcfsUnstopped)
 		},
-		what:    "pmxcfs, the program behind /etc/pve, died or was killed on {nodes} at {clock} ({code}, {status}), and {back}.",
-		unknown: []string{"what ended it, unless an earlier line shows it"},
+		what:    "pmxcfs (the /etc/pve file system) died or was killed on {nodes} at {clock} ({code}, {status}), and {back}.",
+		unknown: []string{"what terminated it, unless an earlier line shows it"},
 		advice:  []string{"check whether memory ran out at {at}, and look for a core dump: coredumpctl info pmxcfs"},
 	},
 	{
@@ -71,20 +71,20 @@ var proxmoxCauses = []*cause{
 			}
 			return Certain
 		},
-		what:    "pmxcfs, the program behind /etc/pve, {notStarted} on {nodes}; without it, /etc/pve is missing and no guest starts.",
+		what:    "pmxcfs (the /etc/pve file system) {notStarted} on {nodes}; without it, /etc/pve is missing and no guest starts.",
 		because: "The log gives the reason: {meaning}.",
 	},
 	{
 		name: CausePmxcfsHang, confidence: Likely, kinds: []logs.Kind{pmxcfsGivesUp}, until: []logs.Kind{logs.PmxcfsStart, logs.PmxcfsSynced},
 		harm: serious, local: true,
 		when:    func(_ *Logs, s *sign) bool { return !s.amid(nearby, logs.PmxcfsDisk) },
-		what:    "pmxcfs, the program behind /etc/pve, stopped working with the cluster on {nodes} at {clock}.",
+		what:    "pmxcfs (the /etc/pve file system) stopped working with the cluster on {nodes} at {clock}.",
 		because: "The log gives the reason: {meaning}.",
 		why:     []string{lockInPmxcfs},
 	},
 	{
 		name: CauseHADaemonDied, confidence: Likely, kinds: []logs.Kind{muxFails}, local: true, harm: serious,
-		what:    "watchdog-mux, which HA needs, ended on {nodes} at {clock}.",
+		what:    "watchdog-mux, which HA needs, exited on {nodes} at {clock}.",
 		because: "The log gives the reason: {meaning}.",
 	},
 	staleMember,
@@ -93,9 +93,9 @@ var proxmoxCauses = []*cause{
 		when: func(_ *Logs, s *sign) bool {
 			return !s.around(nearby, pmxcfsRefuses, logs.PmxcfsCrash) && !s.amid(nearby, logs.PmxcfsDisk)
 		},
-		what:    "pmxcfs, the program behind /etc/pve, does not start on {nodes}.",
-		because: "These lines do not have the reason.",
-		advice:  []string{"run pmxcfs -f on {nodes}, which prints the reason; end it with Ctrl-C if it runs, then systemctl restart pve-cluster"},
+		what:    "pmxcfs (the /etc/pve file system) does not start on {nodes}.",
+		because: "These logs do not contain the reason.",
+		advice:  []string{"run pmxcfs -f on {nodes}, which prints the reason; stop it with Ctrl-C if it keeps running, then systemctl restart pve-cluster"},
 	},
 	{
 		name: CausePmxcfsStopped, kinds: []logs.Kind{logs.PmxcfsStop}, until: pmxcfsRuns, harm: serious, local: true,
@@ -107,11 +107,11 @@ var proxmoxCauses = []*cause{
 			}
 			return Likely
 		},
-		what:    "Somebody stopped pmxcfs (pve-cluster), the program behind /etc/pve, on {nodes} at {clock}.",
+		what:    "Somebody stopped pmxcfs (pve-cluster, the /etc/pve file system) on {nodes} at {clock}.",
 		why:     []string{lockInPmxcfs},
 		reasons: (*Logs).notDisarmed,
 		unknown: []string{"who stopped it, and why"},
-		advice:  []string{"start it again (systemctl start pve-cluster); before such work, put the node into maintenance, or " + disarmHA},
+		advice:  []string{"start it again (systemctl start pve-cluster); before such work, put the node into maintenance mode, or " + disarmHA},
 	},
 }
 
@@ -119,10 +119,10 @@ var staleMember = &cause{
 	name: CauseSyncHang, detail: detailStale, confidence: Likely, kinds: []logs.Kind{logs.PmxcfsMembers}, harm: serious, local: true,
 	when:     func(_ *Logs, s *sign) bool { return len(s.staleMembers()) > 0 },
 	complete: completeSync,
-	what:     "/etc/pve hung on {nodes} from {clock} on, because {blamed} had joined and left again at once, but stayed a member for pmxcfs, which waited for it.",
-	because:  "That is a known fault of Corosync.",
+	what:     "/etc/pve hung on {nodes} from {clock} on, because {blamed} had joined and immediately left again, but pmxcfs still considered it a member and waited for it.",
+	because:  "This is a known Corosync bug.",
 	why:      []string{lockInPmxcfs},
-	advice:   []string{"update Corosync on all nodes (Proxmox VE has the fix in 3.1.10-pve3), and give {blamed} the present corosync.conf before it starts again"},
+	advice:   []string{"update Corosync on all nodes (Proxmox VE has the fix in 3.1.10-pve3), and give {blamed} the current corosync.conf before it starts again"},
 }
 
 // holder names the program that left the watchdog without closing it. Other programs than HA can use watchdog-mux.
@@ -131,11 +131,11 @@ func (s *sign) holder() string {
 	ofHA := func(o *sign) bool { return strings.HasPrefix(o.Value("unit"), "pve-ha-") }
 	switch {
 	case slices.ContainsFunc(died, ofHA):
-		return "A daemon of Proxmox HA"
+		return "A Proxmox HA daemon"
 	case len(died) == 1 && !died[0].Cut:
 		return "The service " + died[0].Value("unit")
 	}
-	return "A program, usually a daemon of Proxmox HA,"
+	return "A program, usually a Proxmox HA daemon,"
 }
 
 // staysStopped reports whether pmxcfs was stopped for longer than a restart takes, while the node went on.
@@ -164,8 +164,8 @@ func (f *fault) lostQuorum() bool {
 }
 
 var hangAdvice = []string{
-	"next time, see what waits: timeout 5 ls /etc/pve; ps -o pid,stat,wchan:30,cmd -C pmxcfs,pve-ha-lrm,pve-ha-crm",
-	"check the root disk of {nodes}, which has the database of pmxcfs, and its storages for slow or hanging I/O at {at}",
+	"if it happens again, check which processes are blocked: timeout 5 ls /etc/pve; ps -o pid,stat,wchan:30,cmd -C pmxcfs,pve-ha-lrm,pve-ha-crm",
+	"check the root disk of {nodes}, which holds the pmxcfs database, and its storages for slow or hanging I/O at {at}",
 }
 
 // blocked is the cause of a reset of a node that was a member until its end. A hung pmxcfs logs nothing.
@@ -177,7 +177,7 @@ var blocked = &cause{
 		}
 		return Possible
 	},
-	what: "HA on {nodes} hung from about {clock} on, and no line shows a lost quorum or a fault of the network; most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
+	what: "HA on {nodes} hung from about {clock} on, and the logs show neither a loss of quorum nor a network fault. The most common cause is a hanging pmxcfs (the /etc/pve file system).",
 	why:  []string{lockInPmxcfs, "Without quorum HA logs \"lost lock\" within seconds. Here it logged nothing, so it was blocked."},
 	reasons: func(l *Logs, f *fault) (out []statement) {
 		for _, e := range f.ends {
@@ -189,7 +189,7 @@ var blocked = &cause{
 		}
 		return out
 	},
-	unknown: []string{"whether pmxcfs hung, or HA's own daemon, for example on a storage: neither logs anything meanwhile"},
+	unknown: []string{"whether pmxcfs hung or the HA daemon itself did, for example on a storage: neither logs anything while it hangs"},
 	advice:  hangAdvice,
 }
 
@@ -246,12 +246,12 @@ var disarmHA = "disarm HA (" + proxmox.DisarmPage() + ")"
 
 const fencedAnyway = "do not try to disarm HA: that needs /etc/pve, and nodes with active HA are fenced anyway while it hangs"
 
-var syncUnknown = []string{"which node holds the synchronization up: it waits for all members, so compare the logs of all"}
+var syncUnknown = []string{"which node is blocking the synchronization: it waits for all members, so compare the logs of all nodes"}
 
 var syncAdvice = []string{
 	"test whether large packets pass between all nodes (ping -M do -s 1472 ADDRESS): small ones keep the ring alive, and the synchronization needs large ones",
 	"stop Corosync on the node that joined last; if that does not help, restart Corosync{restartPmxcfs} on all nodes",
-	"install the newest Corosync and libknet; on Proxmox VE 9, pve-cluster 9.1.10 also fixes writes that hang after network trouble",
+	"install the newest Corosync and libknet; on Proxmox VE 9, pve-cluster 9.1.10 also fixes writes that hang after network problems",
 }
 
 // hangSymptoms are the faults in which programs wait. Any failure of the ring makes them wait, too.
@@ -261,9 +261,9 @@ var hangSymptoms = []*cause{
 		name: CauseSyncHang, confidence: Likely, kinds: []logs.Kind{logs.NewMembership}, harm: serious, symptom: true, local: true,
 		when:      func(_ *Logs, s *sign) bool { return s.keptWaiting() },
 		complete:  completeSync,
-		what:      "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}.",
-		because:   "Meanwhile it takes no messages, so the cluster hangs although it may look quorate.",
-		why:       []string{"\"Completed service synchronization\" does not follow the new membership, and other programs log that they wait."},
+		what:      "A new membership formed at {clock}, but Corosync on {nodes} did not finish synchronizing {for}.",
+		because:   "Until it finishes, Corosync accepts no messages, so the cluster hangs although it may look quorate.",
+		why:       []string{"\"Completed service synchronization\" does not follow the new membership, and other programs log that they are waiting."},
 		unknown:   syncUnknown,
 		advice:    syncAdvice,
 		pveAdvice: []string{fencedAnyway},
@@ -282,7 +282,7 @@ var hangSymptoms = []*cause{
 			return Possible
 		},
 		what:      "pmxcfs on {nodes} began to synchronize /etc/pve at {clock}, and did not finish {for}.",
-		because:   "Meanwhile /etc/pve hangs, although the node has quorum.",
+		because:   "Until it finishes, /etc/pve hangs, although the node has quorum.",
 		why:       []string{"\"all data is up to date\" does not follow \"starting data syncronisation\".", lockInPmxcfs},
 		unknown:   syncUnknown,
 		advice:    syncAdvice,
@@ -297,7 +297,7 @@ var hangSymptoms = []*cause{
 			return !ended && until.Sub(s.At) >= syncTakes && s.around(time.Second, syncBegins) // A filter would have removed that line, too.
 		},
 		complete:  completeSync,
-		what:      "The cluster formed anew at {clock}, but Corosync on {nodes} did not finish synchronizing {for}, so the cluster hangs although it may look quorate.",
+		what:      "A new membership formed at {clock}, but Corosync on {nodes} did not finish synchronizing {for}, so the cluster hangs although it may look quorate.",
 		pveWhy:    []string{"While that lasts, /etc/pve hangs, and nodes with HA guests will be fenced."},
 		because:   "These logs do not show why, only that \"Completed service synchronization\" does not follow the new membership.",
 		unknown:   syncUnknown,
@@ -313,25 +313,25 @@ var hangSymptoms = []*cause{
 	{
 		name: CauseStorageHang, confidence: Possible, kinds: []logs.Kind{guestWaits}, symptom: true, local: true,
 		when:    func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= 2*time.Minute },
-		what:    "HA on {nodes} waited for the start of a guest from {clock} on, {for}.",
-		because: "A storage that does not answer does that; so does a guest with much memory and a PCI device.",
-		unknown: []string{"what the start waited for: the log of its task shows it"},
+		what:    "HA on {nodes} waited for a guest to start from {clock} on, {for}.",
+		because: "Possible causes are an unresponsive storage, or a guest with a lot of memory and a PCI device.",
+		unknown: []string{"what the guest was waiting for: its task log would show it"},
 		advice:  []string{"check the storages of that guest on {nodes}: timeout 10 pvesm status"},
 	},
 	{
 		name: CausePmxcfsHang, confidence: Possible, kinds: []logs.Kind{logs.HASlow}, symptom: true, local: true,
 		when:    func(_ *Logs, s *sign) bool { return s.Int("seconds") >= 30 },
 		what:    "HA on {nodes} hung for {seconds} s, and continued at {clock}.",
-		because: "Most often the reason is that pmxcfs, the program behind /etc/pve, hangs.",
-		unknown: []string{"whether pmxcfs hung on this node or on another, or HA waited for a storage: none of them logs anything meanwhile"},
+		because: "The most common cause is a hanging pmxcfs (the /etc/pve file system).",
+		unknown: []string{"whether pmxcfs hung on this node or on another, or HA waited for a storage: none of them logs anything while it hangs"},
 		advice:  hangAdvice,
 	},
 	{
 		name: CausePmxcfsStopped, confidence: Possible, kinds: []logs.Kind{logs.PmxcfsAbsent}, symptom: true, local: true,
 		when:   func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= 20*time.Second },
-		what:   "pmxcfs, the program behind /etc/pve, did not run or did not answer on {nodes} at {clock}, {for}.",
+		what:   "pmxcfs (the /etc/pve file system) was not running or not responding on {nodes} at {clock}, {for}.",
 		why:    []string{"Other programs could not reach it: {line}", lockInPmxcfs},
-		advice: []string{"read why: journalctl -u pve-cluster; then systemctl start pve-cluster"},
+		advice: []string{"find the reason: journalctl -u pve-cluster; then systemctl start pve-cluster"},
 	},
 	{
 		name: CausePmxcfsHang, confidence: Possible, kinds: []logs.Kind{logs.WriteTimeout}, symptom: true, local: true,
@@ -339,9 +339,9 @@ var hangSymptoms = []*cause{
 			lasts := s.last.Sub(s.At) >= 30*time.Second || s.node.has(s.At.Add(30*time.Second), s.At.Add(3*time.Minute), logs.WriteTimeout)
 			return lasts && !s.amid(nearby, logs.WriteNoQuorum)
 		},
-		what:    "/etc/pve hung on {nodes} at {clock}, {for}: programs waited in vain for its locks.",
+		what:    "/etc/pve hung on {nodes} at {clock}, {for}: programs timed out waiting for its locks.",
 		why:     []string{"Without quorum they would have logged \"no quorum\". They logged: {line}"},
-		unknown: []string{"whether pmxcfs hung on this node or on another, or a task kept the lock"},
+		unknown: []string{"whether pmxcfs hung on this node or on another, or a task held the lock"},
 		advice:  hangAdvice,
 	},
 }

@@ -12,7 +12,7 @@ import (
 
 // This file has the rings that do not come to work: they form again and again, or take no messages.
 
-const compareLinks = "see on each node whether it reaches all others (corosync-cfgtool -n), and which members it has ({showMembers})"
+const compareLinks = "check on each node whether it reaches all others (corosync-cfgtool -n), and which members it has ({showMembers})"
 
 var unsettled = &cause{
 	name: causeUnsettled, confidence: Possible, kinds: []logs.Kind{logs.NewMembership}, symptom: true,
@@ -20,20 +20,20 @@ var unsettled = &cause{
 		return s.sameMembers() && len(s.node.sameRings(s.At.Add(-2*nearby), s.At.Add(2*nearby))) >= fewestRings
 	},
 	complete: func(_ *Logs, f *fault) { f.weighLength() },
-	what:     "The ring does not settle on {nodes}: {rings}.",
-	because:  "These logs do not show why; usually a further node is heard but cannot join, as when its packets pass in one direction only, or the token is lost again and again.",
-	pveWhy:   []string{"Corosync takes no messages while a ring forms, so /etc/pve waits each time."},
+	what:     "The membership is unstable on {nodes}: {rings}.",
+	because:  "These logs do not show why. Usually another node is heard but cannot join, for example because its packets only pass in one direction, or the token times out repeatedly.",
+	pveWhy:   []string{"Corosync accepts no messages while a membership forms, so /etc/pve blocks each time."},
 	reasons: func(l *Logs, f *fault) []statement {
 		waits := l.linesOf(f, f.from, f.to.Add(nearby), logs.PmxcfsWaits, logs.PmxcfsWriteFailed)
 		if len(waits) == 0 {
 			return nil
 		}
 		s := slices.MaxFunc(waits, func(a, b *sign) int { return cmp.Compare(a.waited(), b.waited()) })
-		return f.say(one(s), "pmxcfs on %s waited for up to %s until Corosync took a message.", s.node.name, format.Whole(max(time.Second, s.waited())))
+		return f.say(one(s), "pmxcfs on %s waited for up to %s until Corosync accepted a message.", s.node.name, format.Whole(max(time.Second, s.waited())))
 	},
-	unknown: []string{"which node or path disturbs the ring: the logs of all nodes show it, also of those that are no members"},
+	unknown: []string{"which node or path disturbs the ring: the logs of all nodes, including non-members, would show it"},
 	advice: []string{
-		compareLinks + "; stop Corosync on a node that is no member, and see whether the ring settles " +
+		compareLinks + "; stop Corosync on a node that is not a member, and see whether the membership stabilizes " +
 			"(if that node has HA guests, it will be fenced, so shut them down first)",
 		"measure both directions of all paths: run 'quorumwatch check' on a node",
 	},
@@ -56,9 +56,9 @@ var takesNoMessages = &cause{
 		slices.SortStableFunc(f.signs, func(a, b *sign) int { return cmp.Compare(b.waited(), a.waited()) })
 		f.weighLength()
 	},
-	what:      "Corosync on {nodes} took no messages from {clock} on, {waits}, so /etc/pve hung.",
-	because:   "It does that while its ring forms or synchronizes; these logs do not show what held that up.",
-	why:       []string{"pmxcfs tried in vain to send: {line}"},
+	what:      "Corosync on {nodes} accepted no messages from {clock} on, {waits}, so /etc/pve hung.",
+	because:   "That happens while a membership forms or synchronizes. These logs do not show what delayed it.",
+	why:       []string{"pmxcfs failed to send: {line}"},
 	unknown:   syncUnknown,
 	advice:    slices.Concat([]string{compareLinks}, syncAdvice),
 	pveAdvice: []string{fencedAnyway},
@@ -67,8 +67,8 @@ var takesNoMessages = &cause{
 var takesNoClients = &cause{
 	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.NotReady}, harm: serious, symptom: true, local: true,
 	when:    func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= syncTakes },
-	what:    "Corosync on {nodes} runs, but refused its clients from {clock} on, {for}{times}.",
-	because: "It does that from its start until its first ring has synchronized; these logs do not show what held that up.",
+	what:    "Corosync on {nodes} was running, but refused its clients from {clock} on, {for}{times}.",
+	because: "Corosync does that after a start, until its first membership has synchronized. These logs do not show what delayed it.",
 	unknown: syncUnknown,
 }
 
@@ -154,5 +154,5 @@ func (l *Logs) ringAgain(f *fault) []statement {
 	if len(rings) < fewestRings || f.cause == unsettled {
 		return nil
 	}
-	return f.say(rings, "The ring did not settle on %s: %s.", rings[0].node.name, l.howManyRings(rings))
+	return f.say(rings, "The membership was unstable on %s: %s.", rings[0].node.name, l.howManyRings(rings))
 }

@@ -299,7 +299,7 @@ func quotes(s explain.Said, line string) bool {
 func TestEveryAnswer(t *testing.T) {
 	var (
 		count  = regexp.MustCompile(`These logs have (\d+) other incident`)
-		change = regexp.MustCompile(`add a \w+ Corosync link|third vote|knet_|quorumwatch advise|device up again`)
+		change = regexp.MustCompile(`add a \w+ Corosync link|third vote|knet_|quorumwatch advise|QDevice up again`)
 		pair   = regexp.MustCompile(`[a-z]+ [a-z]+`)
 	)
 

@@ -146,7 +146,7 @@ func (l *Logs) fencing(f *fault) (out []statement) {
 		switch {
 		case told:
 		case s.fencedIt() && l.outlives(name, s.At):
-			const text = "Pacemaker then fenced %s at %s, but that node did not reboot: its log goes on. A device such as fence_scsi only cuts off the storage."
+			const text = "Pacemaker then fenced %s at %s, but that node did not reboot: its log continues. A device such as fence_scsi only cuts off the storage."
 			out = append(out, f.say(one(s), text, name, l.clock(s.At))...)
 		case s.fencedIt():
 			out = append(out, f.say(one(s), "Pacemaker then fenced %s at %s.", name, l.clock(s.At))...)

@@ -111,12 +111,12 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"flaps": func() string {
 			count := format.Count(mostDowns(f.downs), "time")
 			return either(slices.ContainsFunc(f.downs, down.ofLink),
-				"knet takes a link down when it misses the answers to its pings, and that happened "+count+" on the worst link",
-				"The ring does not settle: it lost the same member "+count) +
+				"knet marks a link as down when its pings go unanswered, and that happened "+count+" on the worst link",
+				"The membership is unstable: the same node dropped out "+count) +
 				", from " + l.clock(f.from) + " to " + l.clock(f.downs[len(f.downs)-1].At) + "."
 		},
 		"whyAbsent":   f.whyAbsent,
-		"nobodyLeft":  func() string { return either(l.ringHeld(f), "; nobody left the cluster", "") },
+		"nobodyLeft":  func() string { return either(l.ringHeld(f), "; no node left the cluster", "") },
 		"rings":       func() string { return l.howManyRings(l.mostRings(f)) },
 		"waits":       f.waits,
 		"timeout":     f.stopTimeout,
@@ -139,7 +139,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"remedy":      func() string { return first.remedy() },
 		"fenceReason": func() string { return l.fenceReason(f) },
 		"ownLog": func() string {
-			return either(l.byID(f.ids[0]) == nil, "its own log shows it", "its own lines, as given, do not show it")
+			return either(l.byID(f.ids[0]) == nil, "its own log would show it", "the given part of its log does not show it")
 		},
 		"lostContact": func() string {
 			kinds := slices.Concat(quorumLosses, []logs.Kind{logs.LinkDown, logs.NoLinks, logs.LeaveMissing})
@@ -147,7 +147,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 				ofIt := func(id uint32) bool { return slices.Contains(f.ids, id) }
 				return f.concerns(s.node) || slices.ContainsFunc(slices.Concat(s.IDs("node"), s.IDs("failed")), ofIt)
 			})
-			return either(lost, ", so the node lost contact with others", "; no line shows that the node lost contact with another one")
+			return either(lost, ", so the node lost contact with others", "; the logs do not show that the node lost contact with another one")
 		},
 		"step": func() string { return first.stepText() },
 		"stopped": func() string {
@@ -155,8 +155,8 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		},
 		"secondLink": func() string {
 			return either(l.severalLinks(),
-				"check that the cluster's links share no card, switch or line",
-				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "line", "switch or line"))
+				"check that the cluster's links share no card, switch or uplink",
+				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "uplink", "switch or uplink"))
 		},
 		"unapplied":         func() string { return format.List(f.unappliedKeys()) },
 		"restartForKeys":    func() string { return l.restart(f.restartOrder()).String() },
@@ -199,7 +199,7 @@ func (f *fault) duration() string {
 	case !f.lateReturn().IsZero():
 		return "for " + format.Whole(f.lateReturn().Sub(p.first))
 	}
-	return "from then on, as far as these logs go"
+	return "until at least the end of these logs"
 }
 
 // times says how often the first line of a fault came, as " (3 times until 12:00:05)", or returns "" for once.
@@ -227,7 +227,7 @@ func (f *fault) back() string {
 	case !f.healed && !f.lateReturn().IsZero():
 		return "was back after " + format.Whole(f.lateReturn().Sub(f.from))
 	case !f.healed:
-		return "did not come back, as far as these logs go"
+		return "had not come back by the end of these logs"
 	case length < time.Second:
 		return "was back within a second"
 	default:

@@ -35,7 +35,7 @@ func (l *Logs) forcedQuorum(f *fault) []statement {
 		return nil
 	}
 
-	what := f.say(lines, "%s got quorum at %s although no node had returned, so somebody probably ran `pvecm expected`.",
+	what := f.say(lines, "%s regained quorum at %s although no node had returned, so somebody probably ran `pvecm expected`.",
 		format.List(nodeNames(forced)), l.clock(at))
 
 	var others []*node

@@ -33,9 +33,9 @@ const GoodLog = "LC_ALL=C journalctl --no-pager -o short-iso --since TIME > NODE
 
 var obstacleTexts = map[logs.Obstacle]string{
 	logs.NoTime:        "the lines have no time, as with journalctl -o cat",
-	logs.TimeSinceBoot: "the lines count seconds since the boot, as with dmesg and journalctl -o short-monotonic",
-	logs.UnknownDate:   "the dates have an unknown language or form",
-	logs.UnknownForm:   "the lines have an unknown form",
+	logs.TimeSinceBoot: "the lines count seconds since boot, as with dmesg and journalctl -o short-monotonic",
+	logs.UnknownDate:   "the dates have an unknown language or format",
+	logs.UnknownForm:   "the lines have an unknown format",
 }
 
 // lose records a line that cannot be used.
@@ -84,10 +84,10 @@ func (l *Logs) obstacles() (out []string) {
 		out = append(out, text)
 	}
 	if g.cut > 0 {
-		out = append(out, format.Count(g.cut, "line")+" that may matter "+format.Plural(g.cut, "is", "are")+" cut off, as by a pager")
+		out = append(out, format.Count(g.cut, "line")+" that may matter "+format.Plural(g.cut, "is", "are")+" truncated, for example by a pager")
 	}
 	if g.undated > 0 {
-		out = append(out, "the lines have no date, so they are taken to follow each other within a day")
+		out = append(out, "the lines have no date, so they are assumed to be in order and within one day")
 	}
 
 	var nameless []*node
@@ -97,14 +97,14 @@ func (l *Logs) obstacles() (out []string) {
 		}
 	}
 	if len(nameless) > 0 {
-		out = append(out, "the lines name no host, so each file is taken for one node: "+format.List(nodeNames(nameless)))
+		out = append(out, "the lines name no host, so each file is treated as one node: "+format.List(nodeNames(nameless)))
 	}
 
 	if len(out) > 0 {
-		out = append(out, "this makes a good log: "+GoodLog)
+		out = append(out, "to collect a usable log, run: "+GoodLog)
 	}
 	if g.beyondNodes > 0 {
-		out = append(out, fmt.Sprintf("%s of further hosts were left out: at most %d hosts are read", format.Count(g.beyondNodes, "line"), maxNodes))
+		out = append(out, fmt.Sprintf("%s of further hosts were skipped: at most %d hosts are read", format.Count(g.beyondNodes, "line"), maxNodes))
 	}
 	return out
 }

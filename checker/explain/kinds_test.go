@@ -46,7 +46,7 @@ func TestKinds(t *testing.T) {
 			"0 elm pmxcfs: [status] notice: node lost quorum\n56 elm watchdog-mux: client watchdog expired - disable watchdog updates\n" + boot,
 			"admin-shutdown", explain.Likely, explain.ByWatchdog, "(?s)for about 60 s. Node 2 left the cluster cleanly.*third vote"},
 		{"a network card loses its carrier", "-2 elm kernel: igb 0000:01:00.0 eno1: igb: eno1 NIC Link is Down\n" + cut,
-			"network-cut", explain.Likely, "", "card of elm lost its carrier: the cable, the card or the port"},
+			"network-cut", explain.Likely, "", "card of elm lost its carrier. The cause is the cable, the card or the switch port"},
 		{"Corosync 2, without links", "0 elm corosync: [TOTEM ] A new membership (10.0.0.1:1184) was formed. Members left: 2 3\n" +
 			"0 elm corosync: [TOTEM ] Failed to receive the leave message. failed: 2 3\n0 elm corosync: [QUORUM] Members[1]: 1\n" +
 			"120 elm corosync: [TOTEM ] A new membership (10.0.0.1:1188) was formed. Members joined: 2 3\n",
@@ -55,10 +55,10 @@ func TestKinds(t *testing.T) {
 			"network-cut", explain.Likely, "", "cannot reach any other node: a firewall"},
 		{"Corosync's lines alone, after a restart without quorum", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*a fence is possible, but no line shows that HA was active.*journalctl"},
+			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*Fencing is a possible cause, but the logs do not show that HA was active.*journalctl"},
 		{"the same without a line between boots", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*a fence is possible, but no line shows that HA was active.*journalctl"},
+			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*Fencing is a possible cause, but the logs do not show that HA was active.*journalctl"},
 		{"Corosync's lines alone, after a crash", "0 elm corosync: [QUORUM] Members[3]: 1 2 3\n90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
 			"unknown", explain.None, explain.ByStop, "^Corosync stopped suddenly on elm"},
 		{"Corosync's lines alone, after a shutdown", "0 elm corosync: [SERV  ] Unloading all Corosync service engines.\n90 elm journalctl: boot\n" +
@@ -66,7 +66,7 @@ func TestKinds(t *testing.T) {
 			"admin-shutdown", explain.Likely, explain.ByShutdown, "left the cluster cleanly: somebody shut it down, or stopped its Corosync"},
 		{"a member started anew meanwhile", "-900 elm pmxcfs: [dcdb] notice: members: 1/15, 2/1420\n0 elm corosync: [KNET  ] link: host: 2 link: 0 is down\n" +
 			"200 elm corosync: [KNET  ] rx: host: 2 link: 0 is up\n201 elm pmxcfs: [dcdb] notice: members: 1/15, 2/1188\n",
-			"unknown", explain.None, "", "(?s)was back after 3 min 20 s.*node 2 restarted meanwhile"},
+			"unknown", explain.None, "", "(?s)was back after 3 min 20 s.*node 2 restarted in the meantime"},
 	} {
 		var log strings.Builder
 		for line := range strings.Lines(tt.log) {

@@ -65,26 +65,26 @@ var refinements = []meaning{
 		"copy /etc/corosync/authkey from a healthy node to {nodes} (mode 400), then systemctl start corosync there, or corosync-cfgtool -R if it runs", `
 		Could */authkey
 		parse error */authkey`},
-	{"corosync", logs.CorosyncRefuses, "the node does not have its ring address, or another program has the port",
-		"compare the node's addresses (ip address) with corosync.conf, and see who has the port (ss -ulpn); then systemctl start corosync",
+	{"corosync", logs.CorosyncRefuses, "the node does not have its ring address, or another program is using the port",
+		"compare the node's addresses (ip address) with corosync.conf, and check which program is using the port (ss -ulpn); then systemctl start corosync",
 		"udp: Unable to bind"},
-	{"corosync", logs.NotReady, "Corosync runs, but takes no clients, because its first ring has not synchronized; for a few seconds after its start that is normal",
-		"if it lasts, the ring does not form: see on {nodes} which links work (corosync-cfgtool -s), and get the logs of all nodes",
+	{"corosync", logs.NotReady, "Corosync is running, but refuses clients because its first membership has not synchronized; that is normal for a few seconds after a start",
+		"if it persists, no membership is forming: check on {nodes} which links work (corosync-cfgtool -s), and get the logs of all nodes",
 		"Denied connection, is not ready"},
 	{"corosync", corosyncUnloads, "Corosync shuts down", "", "Service engine unloaded"},
 	{"corosync", remark, noPriority, allowPriority, "Could not set SCHED_RR\nCould not increase RLIMIT_MEMLOCK"},
 	{systemd, logs.DeviceFailed, serverEnds, readServer, "corosync-qnetd.service: Main process exited, code=exited"},
 	{"pmxcfs", pmxcfsRefuses, "the node's name does not resolve to one of its addresses", hostsRemedy, "Unable to resolve node name"},
-	{pacemakerDaemons, logs.PeerState, "that node left the cluster", "read the log of that node for {at}: it shows why", "*state is now lost"},
+	{pacemakerDaemons, logs.PeerState, "that node left the cluster", "read the log of that node around {at}: it shows why", "*state is now lost"},
 	{"pve-ha-lrm", guestRuns, "the guest runs", "", "service status * started"},
 	{"pve-ha-crm", guestMoves, "HA moves a guest", "", "migrate service\nrelocate service"},
 	{"pve-ha-lrm", guestWaits, "HA waits for the start of a guest", "", "Task '*:qmstart:\nTask '*:vzstart:"},
 	{systemd, logs.Shutdown, "the node begins to shut down", "", "Stopped target multi-user.target\nStopped target Multi-User System"},
 	{systemd, deviceStops, "systemd stops corosync-qdevice", "", "Stopping corosync-qdevice."},
-	{"corosync-qdevice", noDevice, "corosync-qdevice ends because corosync.conf has no QDevice, as after its removal", "", `
+	{"corosync-qdevice", noDevice, "corosync-qdevice exits because corosync.conf has no QDevice, for example after its removal", "", `
 		Can't read quorum.device.model
 		50:50 split * has 0 votes`},
-	{"kernel", guestMemory, "a container or service used up the memory that it may have", "", `
+	{"kernel", guestMemory, "a container or service reached its memory limit", "", `
 		Memory cgroup out of memory
 		oom-kill:constraint=CONSTRAINT_MEMCG`},
 }

@@ -16,7 +16,7 @@ var corosyncMeanings = []meaning{
 		Crypto configuration is not valid
 		Configuration is not valid
 		Due to this ambiguity`},
-	{"corosync", configIgnored, "settings of quorum contradict each other, so it switches one off", lintConfig, `
+	{"corosync", configIgnored, "quorum settings contradict each other, so Corosync disables one of them", lintConfig, `
 		auto_tie_breaker
 		two_node
 		quorum device is * two_node
@@ -40,7 +40,7 @@ var corosyncMeanings = []meaning{
 		*file path too long
 		Priority value
 		Unable to create sockets`},
-	{"corosync", logs.ForeignPacket, "a packet on Corosync's port is damaged, or no packet of this cluster", "", `
+	{"corosync", logs.ForeignPacket, "a packet on Corosync's port is damaged, or does not belong to this cluster", "", `
 		Received * message is too
 		Received * is corrupted
 		Received * exceeds the maximum allowed
@@ -49,11 +49,11 @@ var corosyncMeanings = []meaning{
 		Message (totempg_mcast
 		Message received from * unsupported version`},
 
-	{"corosync", effect, "a new corosync.conf was not taken over, or only in part", lintConfig, `
+	{"corosync", effect, "a new corosync.conf was not applied, or only in part", lintConfig, `
 		Unable to create temporary icmap
 		Error making new config live
 		will continue with current runtime data`},
-	{"corosync", effect, "Corosync ends, and the lines around this one say why", "", `
+	{"corosync", effect, "Corosync exits, and the lines around this one say why", "", `
 		Quorum provider: * failed to initialize
 		Corosync Cluster Engine exiting with status`},
 	{"corosync", effect, "libknet refused a setting or a request; its own line before this one says why", lintConfig, `
@@ -79,7 +79,7 @@ var corosyncMeanings = []meaning{
 		* can't mcast to group
 		Unknown node -> `},
 	{"corosync", effect, "the members of the ring changed", "", "A processor joined or left the membership"},
-	{"corosync", effect, "the ring took no message", "", "Failed to send * other nodes\nCan't inform other nodes\nUnable to send qdevice"},
+	{"corosync", effect, "the ring did not accept a message", "", "Failed to send * other nodes\nCan't inform other nodes\nUnable to send qdevice"},
 	{"corosync", effect, "Corosync has run out of memory or open files", "check the memory of {nodes}, and the clients of its Corosync", `
 		Unable to allocate
 		Unable to find memory
@@ -92,16 +92,16 @@ var corosyncMeanings = []meaning{
 		A new qdevice with different name
 		Registration request already
 		Unable to determine origin`},
-	{"corosync", effect, "its search for members ended without agreement; as long as that repeats, the node forms no ring",
+	{"corosync", effect, "the nodes reached no consensus on the membership; as long as that repeats, the node cannot form a ring",
 		"check the ring addresses of {nodes} (ip address, corosync-cfgtool -s), and that its firewall lets Corosync's packets pass",
 		"The consensus timeout expired"},
 	{"corosync", logs.Routine, "Corosync searches for members again", "", "entering GATHER state from 3("},
-	{"corosync", effect, "somebody runs a test that disturbs or ends Corosync", "", `
+	{"corosync", effect, "somebody runs a test that disturbs or stops Corosync", "", `
 		Forcing into GATHER
 		pload size
 		Starting pload
 		Stopping corosync the hard way`},
-	{"corosync", effect, "Corosync's own watchdog, which is not that of HA, has trouble", "", `
+	{"corosync", effect, "Corosync's own watchdog, which is separate from the HA watchdog, has a problem", "", `
 		NOT tickling the watchdog
 		last_updated
 		failed to write * to dog
@@ -122,7 +122,7 @@ var corosyncMeanings = []meaning{
 		Can't * blackbox
 		Unable to initialize log flight
 		Unable to reopen log`},
-	{"corosync", logs.Routine, "corosync.conf has an old setting, and Corosync goes on", "", `
+	{"corosync", logs.Routine, "corosync.conf has an obsolete setting, and Corosync continues", "", `
 		Warning: the * obsoleted
 		WARNING SCTP
 		member section
@@ -159,23 +159,23 @@ var corosyncMeanings = []meaning{
 
 // knetMeanings are from libknet 1.21 to 1.35. Its lines begin with the part that logs them.
 var knetMeanings = []meaning{
-	{"corosync", logs.ForeignPacket, "packets arrive that cannot be decrypted, as from a Corosync without encryption", "", `
+	{"corosync", logs.ForeignPacket, "packets arrive that cannot be decrypted, for example from a Corosync without encryption", "", `
 		*crypto: Incorrect packet size
 		*crypto: Packet is too short
 		rx: Unable to decrypt packet`},
 	{"corosync", logs.ForeignPacket, "a packet on Corosync's port is damaged, or comes from an address that is not configured", "", `
 		rx: Packet rejected
 		rx: Invalid`},
-	{"corosync", logs.MTUMismatch, "large packets vanish on a link", "", "pmtud: This can be caused by"},
-	{"corosync", logs.Routine, "a packet came in through another interface than expected, and is used", "", "udp: Received packet"},
-	{"corosync", logs.Routine, "libknet goes on with another level of compression", "", `
+	{"corosync", logs.MTUMismatch, "large packets are dropped on a link", "", "pmtud: This can be caused by"},
+	{"corosync", logs.Routine, "a packet came in through an unexpected interface, and is accepted", "", "udp: Received packet"},
+	{"corosync", logs.Routine, "libknet continues with another compression level", "", `
 		compress: Requested compression level
 		lzo2comp: Unknown`},
-	{"corosync", remark, "libknet has smaller buffers than it wants, as in a container, so it may drop packets",
+	{"corosync", remark, "libknet has smaller buffers than it wants, for example in a container, so it may drop packets",
 		"raise net.core.rmem_max and net.core.wmem_max on the host, or allow Corosync CAP_NET_ADMIN", `
 		transport: Failed to set socket buffer
 		transport: Continuing regardless`},
-	{"corosync", configIgnored, "a timer of knet is out of its useful range", lintConfig, "link: host: * too small\nhandle: reconnect"},
+	{"corosync", configIgnored, "a knet timer is out of its useful range", lintConfig, "link: host: * too small\nhandle: reconnect"},
 	{"corosync", leftOut, "it concerns SCTP, which is deprecated", "", "sctp:"},
 	{"corosync", leftOut, internalError, "", `
 		*: Unable to get * lock
@@ -218,8 +218,8 @@ var knetMeanings = []meaning{
 const (
 	deviceDaemons = "corosync-qdevice corosync-qnetd"
 
-	serverEnds = "corosync-qnetd ends with an error"
-	readServer = "read the own output of corosync-qnetd, or run corosync-qnetd -f -d there, which prints the reason"
+	serverEnds = "corosync-qnetd exits with an error"
+	readServer = "read the output of corosync-qnetd, or run corosync-qnetd -f -d there, which prints the reason"
 )
 
 // deviceMeanings are from corosync-qdevice 3.0.1 to 3.0.4.
@@ -238,9 +238,9 @@ var deviceMeanings = []meaning{
 		Cant find nodeid
 		No configured nodes`},
 	{"supervisord", logs.DeviceFailed, serverEnds, readServer, "exited: *qnetd*not expected\ngave up: *qnetd"},
-	{"supervisord", logs.DeviceFailed, "corosync-qdevice ends with an error", "read its own output, or run corosync-qdevice -f -d, which prints the reason",
+	{"supervisord", logs.DeviceFailed, "corosync-qdevice exits with an error", "read its own output, or run corosync-qdevice -f -d, which prints the reason",
 		"exited: *qdevice*not expected\ngave up: *qdevice"},
-	{"supervisord", effect, "a program that supervisord runs ended with an error", "read that program's own output, which has the reason",
+	{"supervisord", effect, "a program that supervisord runs exited with an error", "read that program's own output, which has the reason",
 		"exited: *not expected\ngave up:\nspawnerr:"},
 	{systemd, logs.DeviceFailed, serverEnds, readServer, "Failed to start corosync-qnetd\nFailed to start Corosync Qdevice Network"},
 	{"corosync-qnetd", logs.DeviceFailed, "corosync-qnetd cannot set up its certificates or its port", "", `
@@ -255,7 +255,7 @@ var deviceMeanings = []meaning{
 		Heuristics are enabled but
 		Server accepts maximum
 		Server may send`},
-	{"corosync-qnetd", remark, "something that is no corosync-qdevice, such as a port scanner, sends to the server", "let only the nodes reach the server's port", `
+	{"corosync-qnetd", remark, "something other than corosync-qdevice, such as a port scanner, connects to the server", "let only the nodes reach the server's port", `
 		Client sent unsupported
 		Client wants to send too long
 		Unsupported message`},
@@ -283,7 +283,7 @@ var deviceMeanings = []meaning{
 		Can't send ipc
 		Can't accept local IPC
 		Maximum IPC clients`},
-	{deviceDaemons, logs.Routine, "the daemon could not tidy up a connection, or at its end", "", `
+	{deviceDaemons, logs.Routine, "the daemon could not clean up after a connection, or on exit", "", `
 		NSS warning
 		Can't shutdown
 		Can't * local IPC
@@ -313,7 +313,7 @@ var deviceMeanings = []meaning{
 		Can't parse exec result
 		Lost connection with main
 		Log entry sent to syslog`},
-	{"corosync-qdevice", effect, "a request to this node's Corosync failed: it has ended, or is starting",
+	{"corosync-qdevice", effect, "a request to this node's Corosync failed: it has stopped, or is starting",
 		"check Corosync on {nodes}, then systemctl restart corosync-qdevice", `
 		*votequorum
 		*cmap
@@ -321,8 +321,8 @@ var deviceMeanings = []meaning{
 		Can't initialize logging tracking
 		Can't set master wins
 		Unable to retrieve this node`},
-	{deviceDaemons, effect, "the other end sent a message that was not expected, so the connection may be made anew",
-		"if it comes again, install the same version of corosync-qdevice and corosync-qnetd everywhere", `
+	{deviceDaemons, effect, "the other end sent an unexpected message, so the connection may be re-established",
+		"if it happens again, install the same version of corosync-qdevice and corosync-qnetd everywhere", `
 		Received
 		Required
 		Server sent unsupported
@@ -331,7 +331,7 @@ var deviceMeanings = []meaning{
 		Disconnecting from server
 		ffsplit: Received`},
 	{deviceDaemons, effect, "the algorithm of the QDevice refused a request; the lines before say why", "", "Algorithm"},
-	{deviceDaemons, effect, "the daemon cannot start: it runs already, or cannot use its files in /run", "", `
+	{deviceDaemons, effect, "the daemon cannot start: it is already running, or cannot use its files in /run", "", `
 		Another instance is running
 		Can't acquire lock
 		Can't create unix socket
@@ -341,5 +341,5 @@ var deviceMeanings = []meaning{
 		Can't set client socket
 		Can't convert client address
 		Unhandled error when sending`},
-	{"corosync-qnetd", effect, "a cluster uses the algorithm for tests, which can give quorum to both sides", lintConfig, "algo-test: Client"},
+	{"corosync-qnetd", effect, "a cluster uses the test algorithm, which can give quorum to both sides", lintConfig, "algo-test: Client"},
 }

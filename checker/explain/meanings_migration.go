@@ -10,10 +10,10 @@ const migrators = taskProgram + " pve-ha-lrm"
 var migrationMeanings = []meaning{
 	{taskProgram, logs.Routine, "a volume gets another name on the target", "", "*already exists - importing with a different name"},
 
-	{migrators, remark, "a node has no address in the network for migrations",
+	{migrators, remark, "a node has no address in the migration network",
 		"restore its interface in that network (ip address), or change 'migration' in /etc/pve/datacenter.cfg; until then no guest can move there",
 		"*could not get migration ip: no IP address"},
-	{migrators, remark, "the target has more than one address in the network for migrations, and a migration needs exactly one",
+	{migrators, remark, "the target has more than one address in the migration network, and a migration needs exactly one",
 		"move the other address to another network, or narrow 'migration' in /etc/pve/datacenter.cfg",
 		"*could not get migration ip: multiple"},
 	{migrators, remark, "ssh does not accept the host key of the target",
@@ -65,7 +65,7 @@ var migrationMeanings = []meaning{
 		*No space left on device
 		*out of space
 		*has insufficient free space`},
-	{migrators, remark, "the target already has a volume with the name of one of the guest",
+	{migrators, remark, "the target already has a volume with the same name as one of the guest's",
 		"see whether an earlier migration has left it (pvesm list STORAGE), and remove it only if no guest uses it", "*volume * already exists\n*file '*' already exists"},
 	{migrators, remark, "a volume of the guest is missing", "check that the storage has it (pvesm list STORAGE), and that a storage marked as shared really is",
 		"*volume '*' does not exist\n*no such logical volume"},
@@ -87,7 +87,7 @@ var migrationMeanings = []meaning{
 	{migrators, remark, "a local disk cannot move", "see in that line why, and detach the disk or move it to a shared storage", "*can't migrate local disk '\n*can't migrate local volume '"},
 	{migrators, remark, "the VM is replicated, but not to the target", "migrate to a node that has its replica, or add a replication job for the target",
 		"*Cannot live-migrate replicated VM"},
-	{taskProgram, remark, "a rule of HA keeps the guest from the target", "choose another target, or change the rule (ha-manager rules config)",
+	{taskProgram, remark, "an HA rule does not allow the guest on the target", "choose another target, or change the rule (ha-manager rules config)",
 		"*in negative affinity with\ncannot * resource '*' to node"},
 
 	{migrators, remark, "another task has locked the guest", "wait for that task; if none runs, use qm unlock or pct unlock", "*is locked (\n*can't lock file"},
@@ -95,7 +95,7 @@ var migrationMeanings = []meaning{
 		*can't migrate running VM without --online
 		*running container can only be migrated in restart mode
 		*lxc live migration is currently not implemented`},
-	{migrators, remark, "somebody stopped the task", "migrate again; if it made no progress, lower the load of the guest or raise the limit of the bandwidth",
+	{migrators, remark, "somebody stopped the task", "migrate again; if it made no progress, lower the load of the guest or raise the bandwidth limit",
 		"*interrupted by signal\n*received interrupt"},
 
 	{taskProgram, remark, "ssh from the source to the target fails", "try it on the source: ssh root@ADDRESS /bin/true", `
@@ -106,11 +106,11 @@ var migrationMeanings = []meaning{
 		*block job (*) error
 		*mirroring error`},
 	{taskProgram, remark, "the VM did not resume on the target, and may be stopped now",
-		"see on the target whether it runs (qm status), and start it if not; the journal there shows why QEMU ended", "*ERR: resume failed\n*qm resume * failed"},
+		"see on the target whether it runs (qm status), and start it if not; the journal there shows why QEMU exited", "*ERR: resume failed\n*qm resume * failed"},
 	{taskProgram, remark, "the source could not release a volume afterwards",
 		"the guest runs on the target. Before it returns, find on the source what still holds that volume (dmsetup ls, lsof)", "*volume deactivation failed"},
-	{taskProgram, remark, "the transfer of the VM's memory broke off",
-		"read the journal of the target for that time: it shows whether QEMU ended there. If not, run 'quorumwatch preflight migrate'", `
+	{taskProgram, remark, "the transfer of the VM's memory was aborted",
+		"read the journal of the target for that time: it shows whether QEMU exited there. If not, run 'quorumwatch preflight migrate'", `
 		*migration status error
 		*too many query migrate failures`},
 }

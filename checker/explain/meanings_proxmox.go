@@ -47,7 +47,7 @@ var pmxcfsMeanings = []meaning{
 		fuse: mountpoint is not empty
 		fuse: if you are sure this is safe
 		fuse_mount error: File exists`},
-	{"pmxcfs", pmxcfsRefuses, "/etc/pve is still mounted by a pmxcfs that has ended",
+	{"pmxcfs", pmxcfsRefuses, "/etc/pve is still mounted by a pmxcfs that has exited",
 		"run umount -l /etc/pve, then systemctl restart pve-cluster", "fuse*Transport endpoint is not connected"},
 	{"pmxcfs", pmxcfsRefuses, "it cannot mount /etc/pve",
 		"check that /dev/fuse exists (modprobe fuse) and that /etc/pve is an empty directory, then systemctl restart pve-cluster", `
@@ -56,7 +56,7 @@ var pmxcfsMeanings = []meaning{
 		fuse_mount error
 		fuse_new error`},
 	{"pmxcfs", pmxcfsRefuses, "another pmxcfs is running",
-		"find it (pgrep -a pmxcfs); if it was started by hand, as with pmxcfs -l, end it, then systemctl restart pve-cluster",
+		"find it (pgrep -a pmxcfs); if it was started by hand, for example with pmxcfs -l, stop it, then systemctl restart pve-cluster",
 		"unable to acquire pmxcfs lock:"},
 	{"pmxcfs", pmxcfsRefuses, "it cannot create its lock file",
 		"check that /var/lib/pve-cluster exists, has space and can be written, then systemctl restart pve-cluster", "unable to create lock"},
@@ -68,7 +68,7 @@ var pmxcfsMeanings = []meaning{
 	{"pmxcfs", pmxcfsRefuses, "its command line is wrong", "look for a changed ExecStart: systemctl cat pve-cluster", `
 		option parsing failed
 		too many arguments`},
-	{"pmxcfs", pmxcfsRefuses, "its start was interrupted, as when systemd's timeout ends it, or its process could not be created",
+	{"pmxcfs", pmxcfsRefuses, "its start was interrupted, for example by systemd's timeout, or its process could not be created",
 		"check the node's load and memory, then systemctl restart pve-cluster", `
 		pipe error
 		failed to daemonize
@@ -99,13 +99,13 @@ var pmxcfsMeanings = []meaning{
 	{"pmxcfs", effect, "Corosync did not get the new /etc/pve/corosync.conf", "check the file with quorumwatch lint, and compare it with /etc/corosync/corosync.conf", `
 		unable to parse cluster config_version
 		corosync-cfgtool -R failed`},
-	{"pmxcfs", effect, "a request to this node's Corosync failed: it has ended, or is starting", "check Corosync on {nodes}: systemctl status corosync", `
+	{"pmxcfs", effect, "a request to this node's Corosync failed: it has stopped, or is starting", "check Corosync on {nodes}: systemctl status corosync", `
 		cmap_
 		confdb_fd_get
 		cpg_*_get
 		cpg_context_set
 		quorum_`},
-	{"pmxcfs", effect, "Corosync did not take a message of the synchronization of /etc/pve", "", `
+	{"pmxcfs", effect, "Corosync did not accept a message during the synchronization of /etc/pve", "", `
 		failed to send * message
 		sending update inode failed
 		dfsm_resend_queue failed`},
@@ -118,7 +118,7 @@ var pmxcfsMeanings = []meaning{
 		received state for non-member
 		received duplicate state
 		dfsm_node_info_lookup failed`},
-	{"pmxcfs", effect, "this node's copy of /etc/pve differs from that of the others", "if it comes again, test the memory and the root disk of {nodes}", `
+	{"pmxcfs", effect, "this node's copy of /etc/pve differs from that of the others", "if it happens again, test the memory and the root disk of {nodes}", `
 		wrong checksum
 		new index does not match`},
 	{"pmxcfs", effect, "a message from another node's pmxcfs is damaged, or of another version", "install the same updates on all nodes", `
@@ -144,7 +144,7 @@ var pmxcfsMeanings = []meaning{
 	{"pmxcfs", logs.Routine, "only the graphs or the list of tasks are affected", "", `
 		RRD
 		unable to merge log files`},
-	{"pmxcfs", logs.Routine, "a client ended before it had its answer, or a lock was renewed meanwhile", "", `
+	{"pmxcfs", logs.Routine, "a client exited before it got its answer, or a lock was renewed meanwhile", "", `
 		sending response for id * failed
 		qb_ipcs_response_send
 		wrong lock csum`},
@@ -172,7 +172,7 @@ var haMeanings = []meaning{
 		watchdog set timeout
 		read watchdog info
 		assemble modprobe`},
-	{"watchdog-mux", muxFails, "a call to the system failed; if HA was active, the node will be fenced",
+	{"watchdog-mux", muxFails, "a system call failed; if HA was active, the node will be fenced",
 		"check the memory and the open files of {nodes}, then systemctl start watchdog-mux", `
 		socket
 		epoll_
@@ -188,7 +188,7 @@ var haMeanings = []meaning{
 		watchdog close failed
 		write magic watchdog close
 		close watchdog fd`},
-	{"watchdog-mux", logs.Routine, "watchdog-mux goes on", "", "got SIGHUP\nget peer credentials"},
+	{"watchdog-mux", logs.Routine, "watchdog-mux continues", "", "got SIGHUP\nget peer credentials"},
 
 	{haDaemons, effect, "HA cannot read or write its files in /etc/pve", "check pmxcfs and quorum on {nodes}: systemctl status pve-cluster; pvecm status", `
 		could not read
@@ -232,7 +232,7 @@ var haMeanings = []meaning{
 		service type
 		missing resource configuration
 		*ha groups migration`},
-	{haDaemons, logs.Routine, "HA places guests with fewer figures about the load", "", `
+	{haDaemons, logs.Routine, "HA places guests with less information about the load", "", `
 		fallback to 'basic'
 		using 'basic'
 		unable to add service
@@ -242,7 +242,7 @@ var haMeanings = []meaning{
 		unable to decode static
 		unable to update static`},
 	{haDaemons, logs.Routine, "HA disarms when this guest is done", "", "deferring disarm"},
-	{haDaemons, logs.Routine, "the LRM ends while HA is disarmed", "", "got shutdown request while HA stack is disarmed"},
+	{haDaemons, logs.Routine, "the LRM exits while HA is disarmed", "", "got shutdown request while HA stack is disarmed"},
 	{haDaemons, leftOut, "any error can follow these words", "", "got unexpected error\nimplement me"},
 }
 
@@ -262,7 +262,7 @@ var hostMeanings = []meaning{
 		*Job corosync-*/start deleted to break ordering cycle
 		*Job watchdog-mux*/start deleted to break ordering cycle
 		*Job network*/start deleted to break ordering cycle`},
-	{systemd, effect, "a daemon of the cluster did not start: it took too long, failed too often, or needs a unit that failed",
+	{systemd, effect, "a cluster daemon did not start: it took too long, failed too often, or needs a unit that failed",
 		"see which units have failed on {nodes} (systemctl --failed), and add their logs", `
 		pve-cluster.service: start operation timed out
 		pve-cluster.service: Start request repeated
@@ -286,8 +286,8 @@ var pacemakerMeanings = []meaning{
 	{pacemakerDaemons, effect, "a node left, and Pacemaker had not planned that", "", `
 		No match for shutdown action
 		Stonith/shutdown of`},
-	{pacemakerDaemons + " pacemakerd pacemaker-based pacemaker-attrd cib attrd", effect, "Pacemaker has lost its connection to Corosync, and ends",
-		"see on {nodes} why Corosync ended: journalctl -u corosync", `
+	{pacemakerDaemons + " pacemakerd pacemaker-based pacemaker-attrd cib attrd", effect, "Pacemaker has lost its connection to Corosync, and exits",
+		"check on {nodes} why Corosync stopped: journalctl -u corosync", `
 		Connection to the CPG API failed
 		Lost connection to cluster layer
 		* exited with status 102`},

@@ -16,9 +16,9 @@ var lackOfMemory = []logs.Kind{memoryPressure, logs.OutOfMemory}
 
 var (
 	memoryWhy     = []string{"The lack of memory came first: {program} logged \"{line}\"."}
-	memoryUnknown = []string{"which guest or program took the memory"}
+	memoryUnknown = []string{"which guest or program used up the memory"}
 	memoryAdvice  = []string{
-		"compare the memory of the guests on {nodes}, and the cache of ZFS, with what the node has, and lower their limits",
+		"compare the memory of the guests on {nodes}, and the ZFS cache, with what the node has, and lower their limits",
 		"look at the memory graphs of {nodes} and its guests before {at}",
 	}
 )
@@ -42,8 +42,8 @@ var (
 	}
 	killedForMemory = &cause{
 		name: CauseHostStall, detail: detailMemory, confidence: Likely, local: true,
-		what:    "{nodes} ran out of memory at {clock}, and {victim} was killed for that.",
-		because: "Its guests and programs wanted more memory than it has, and the one that is killed need not be the one that took it.",
+		what:    "{nodes} ran out of memory at {clock}, and {victim} was killed as a result.",
+		because: "Its guests and programs needed more memory than it has. The process that is killed is not necessarily the one that used up the memory.",
 		unknown: memoryUnknown, advice: memoryAdvice,
 	}
 )

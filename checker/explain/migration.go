@@ -278,9 +278,9 @@ func (m *migration) story() (what, why, advice string) {
 
 	switch {
 	case m.succeeded && !m.failed:
-		return subject + " succeeded.", "Its log ends without an error.", "if another migration failed, run this with its log"
+		return subject + " succeeded.", "Its log ends without an error.", "if another migration failed, run explain with its log"
 	case !m.failed:
-		return subject + " has no end in this log.", "It may still run, or this is only HA's request for it.", findTaskLog
+		return subject + " does not finish in this log.", "It may still be running, or this is only HA's request for it.", findTaskLog
 	case m.byHA && m.tries > 1:
 		last := m.lines[len(m.lines)-1].last.Format(time.TimeOnly)
 		what = fmt.Sprintf("HA tried %d times to move %s%s, and failed each time, last at %s.", m.tries, m.guest, to, last)
@@ -294,11 +294,11 @@ func (m *migration) story() (what, why, advice string) {
 
 	switch s := m.reason(); {
 	case s == nil && m.task != "":
-		return what, "These lines do not show why.", fmt.Sprintf("run `pvenode task log '%s' | quorumwatch explain -` on %s", m.task, m.lines[len(m.lines)-1].node.name)
+		return what, "These logs do not show why.", fmt.Sprintf("run `pvenode task log '%s' | quorumwatch explain -` on %s", m.task, m.lines[len(m.lines)-1].node.name)
 	case s == nil:
-		return what, "These lines do not show why.", findTaskLog
+		return what, "These logs do not show why.", findTaskLog
 	case s.row == nil, s.row.text == haCannotMove:
-		return what, fmt.Sprintf("quorumwatch does not know the reason that it gives: %q.", s.Text), "read the journals of both nodes for that time"
+		return what, fmt.Sprintf("quorumwatch does not recognize the reason given: %q.", s.Text), "read the journals of both nodes for that time"
 	default:
 		return what, fmt.Sprintf("The reason is that %s: %q.", s.row.text, s.Text), s.row.remedy
 	}

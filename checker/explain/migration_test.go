@@ -47,16 +47,16 @@ func TestTaskLogs(t *testing.T) {
 		{storedTask(t, "stale-host-key"), failed, "^The migration to alder failed.*host key.*pvecm updatecerts"},
 		{storedTask(t, "two-addresses-in-the-migration-network"), failed, "^The migration to hazel failed.*more than one address.*198.51.100.0/24"},
 		{taskLog(problems, "[rowan] bridge 'vmbr7' does not exist", "[rowan] start failed: QEMU exited with code 1", remote), failed, "lacks a bridge.*vmbr7"},
-		{taskLog(problems, "[rowan] kvm: odd thing", "[rowan] start failed: QEMU exited with code 1", remote), failed, "does not know the reason.*odd thing"},
+		{taskLog(problems, "[rowan] kvm: odd thing", "[rowan] start failed: QEMU exited with code 1", remote), failed, "does not recognize the reason.*odd thing"},
 		{taskLog("", "ERROR: storage migration for 'a:vm-100-disk-0' to storage 'a' failed - x", "cannot receive: out of space", remote), failed, "storage is full"},
 		{taskLog(problems, "migration status: completed", "ERROR: fstrim failed - x"), failed, "moved the guest, but.*fstrim"},
 		{taskLog(problems, "migration status: completed", "ERROR: tunnel replied 'ERR: resume failed - VM 100 not running' to command 'resume 100'"), failed, "may be stopped now.*qm status"},
 		{taskLog(problems, "[rowan] kvm: odd thing", remote, "aborting phase 2 - cleanup resources", "can't lock file 'x' - got timeout"), failed, "odd thing"},
-		{taskLog(problems, "volume pve/vm-100-disk-0 already exists - importing with a different name", "ERROR: odd thing"), failed, "does not know the reason.*odd thing"},
+		{taskLog(problems, "volume pve/vm-100-disk-0 already exists - importing with a different name", "ERROR: odd thing"), failed, "does not recognize the reason.*odd thing"},
 		{taskLog(problems, "can't migrate local disk 'a:vm-101-disk-0': owned by other VM (owner = VM 101)", "ERROR: can't migrate VM - check log"), failed, "owned by other VM"},
 		{taskLog(problems, "can't migrate local disk 'a:b': can't live migrate attached local disks without with-local-disks option"), failed, "add --with-local-disks"},
 		{"2026-10-12 19:22:41 [rowan] bridge 'vmbr7' does not exist\n2026-10-12 19:22:41 [rowan] start failed: QEMU exited with code 1\n", failed, "lacks a bridge"},
-		{"Requesting HA migration for VM 100 to node rowan\ncannot migrate resource 'vm:100' to node 'rowan':\nTASK ERROR: exit code 2\n", failed, "rule of HA"},
+		{"Requesting HA migration for VM 100 to node rowan\ncannot migrate resource 'vm:100' to node 'rowan':\nTASK ERROR: exit code 2\n", failed, "HA rule does not allow"},
 		{storedTask(t, "only-the-cleanup-fails"), failed, "moved the guest.*could not release a volume.*Before it returns"},
 		{storedTask(t, "own-ssh-key-is-broken"), failed, "private key of root on the source.*ssh-keygen -y"},
 		{storedTask(t, "pool-of-the-target-is-locked"), failed, "encrypted.*inherited key must be loaded.*zfs load-key"},
@@ -68,13 +68,13 @@ func TestTaskLogs(t *testing.T) {
 		{strings.ReplaceAll(older, "\n", "\r"), failed, "^The migration of VM 214 to rowan failed at 19:22:42.*older QEMU[^\r]*$"},
 		{taskLog("", "[rowan] bridge 'vmbr7' does not exist"), failed, "VM 100 to rowan failed.*lacks a bridge"},
 		{taskLog("Host key verification failed.\n"), failed, "VM 100 to rowan failed.*host key"},
-		{taskLog("", "ERROR: odd thing", "stopping NBD storage migration server on target."), failed, "does not know the reason.*odd thing"},
+		{taskLog("", "ERROR: odd thing", "stopping NBD storage migration server on target."), failed, "does not recognize the reason.*odd thing"},
 		{strings.ReplaceAll(taskLog("", "ERROR: storage 'nas' is not online"), "\n", "\r"), failed, "failed at 19:22:41.*not active"},
-		{taskLog("", "can't lock file 'x' - got timeout", "migration active, transferred 1.0 GiB"), explain.CauseUnknown, "has no end"},
+		{taskLog("", "can't lock file 'x' - got timeout", "migration active, transferred 1.0 GiB"), explain.CauseUnknown, "does not finish"},
 		{succeeded, explain.CauseNone, "^The migration of VM 100 to rowan succeeded"},
 		{older + succeeded + older, failed, "VM 214.*1 other incident"},
-		{taskLog("", "migration active, transferred 1.0 GiB of 8.0 GiB VM-state"), explain.CauseUnknown, "has no end"},
-		{"Requesting HA migration for VM 100 to node rowan\nTASK OK\n", explain.CauseUnknown, "VM 100 to rowan has no end.*pvenode task log"},
+		{taskLog("", "migration active, transferred 1.0 GiB of 8.0 GiB VM-state"), explain.CauseUnknown, "does not finish"},
+		{"Requesting HA migration for VM 100 to node rowan\nTASK OK\n", explain.CauseUnknown, "VM 100 to rowan does not finish.*pvenode task log"},
 		{"TASK ERROR: CT is locked (backup)\n", explain.CauseUnknown, "^The task failed.*has locked the guest"},
 	} {
 		r := read(t, map[string][]byte{"task.log": []byte(test.log)}).Explain()
@@ -119,7 +119,7 @@ func TestMigrationInJournal(t *testing.T) {
 
 	for text, says := range map[string]string{
 		ended("pvedaemon", "migration problems"):                       "^The migration of vm:100 failed.*pvenode task log '" + upid + "' \\| quorumwatch explain -` on elm",
-		line(5, "pve-ha-lrm[7]: service vm:100 not moved - odd thing"): "^HA could not move vm:100.*does not know the reason.*odd thing",
+		line(5, "pve-ha-lrm[7]: service vm:100 not moved - odd thing"): "^HA could not move vm:100.*does not recognize the reason.*odd thing",
 		line(5, "pve-ha-lrm[7]: service ct:100 not moved - node 'fir' runs Proxmox VE 9.2.20, keeping the guest identity requires "+
 			"9.2.33 or newer - upgrade the node first"): "^HA could not move ct:100.*older Proxmox VE.*upgrade the target first",
 		ended("pvedaemon", "WARNINGS: 1"): "^These logs",
@@ -151,7 +151,7 @@ func TestNoAllClearFromUnknownLines(t *testing.T) {
 
 	for _, line := range []string{"corosync[7]: debug   [TOTEM ] Something new", "pmxcfs[7]: [dcdb] notice: something new", "nginx[7]: something new"} {
 		r := read(t, map[string][]byte{"elm.log": []byte("2026-05-03T11:00:00Z elm " + line)}).Explain()
-		if r.Cause != explain.CauseUnknown || regexp.MustCompile(`no fault|no trouble|none about`).MatchString(words(r)) {
+		if r.Cause != explain.CauseUnknown || regexp.MustCompile(`no fault|no problem|nor a fault`).MatchString(words(r)) {
 			t.Errorf("%s: %s: %v", line, r.Cause, r.Answer)
 		}
 	}

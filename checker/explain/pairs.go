@@ -105,7 +105,7 @@ func (l *Logs) between(pairs []incident.Path) string {
 		return "all nodes"
 	}
 	if ids := eachOther(pairs); ids != nil {
-		return "each two of " + format.List(l.names(ids))
+		return "every pair of " + format.List(l.names(ids))
 	}
 	all := blocks(pairs)
 	if len(all) == 0 || len(all) > maxPlaces {

@@ -218,7 +218,7 @@ func TestForms(t *testing.T) {
 			if got.Cause != explain.CauseNone || want.Cause == explain.CauseNone {
 				continue
 			}
-			if strings.Contains(got.Answer[0], "no trouble") {
+			if strings.Contains(got.Answer[0], "no problem") {
 				t.Errorf("%s, %s, %s: %s", c.name, stamp.name, paste.name, got.Answer)
 			}
 		}

@@ -106,29 +106,29 @@ func (l *Logs) explainQuiet(r *Report) {
 	switch covered := l.span.last.Sub(l.span.first); {
 	case unread > 0:
 		r.Cause = CauseUnknown
-		r.Answer = []string{"The lines that could be read show no fault, but not all could."}
+		r.Answer = []string{"The readable lines show no fault, but some lines could not be read."}
 	case dropped:
 		r.Answer = []string{"The newest part of these logs shows no fault. They are too large for the rest to be examined."}
 	case len(l.unknown.worthShowing(l.span.last)) > 0:
 		r.Cause = CauseUnknown
-		r.Answer = []string{"These logs show no known fault, but they have lines of the cluster's daemons that quorumwatch does not know."}
+		r.Answer = []string{"These logs show no known fault, but they contain messages from cluster daemons that quorumwatch does not recognize."}
 	case len(healthy)+len(notables) == 0 && (l.unknown.count > 0 || !slices.ContainsFunc(l.nodes, (*node).relevant)):
 		r.Cause = CauseUnknown
 		r.Answer = []string{"These logs do not show how the cluster was doing: the lines that quorumwatch understands say nothing about it."}
 	case len(notables) > 0 && !slices.ContainsFunc(notables, func(s *sign) bool { return !s.opensLog() }):
-		r.Answer = []string{"These logs begin as the nodes come together, as after a boot or an outage, and show no trouble after that."}
-		r.Unknown = []string{fmt.Sprintf("why the nodes were apart before %s, where the logs begin", l.moment(notables[0].At))}
+		r.Answer = []string{"These logs begin as the nodes join the cluster, for example after a boot or an outage, and show no problem after that."}
+		r.Unknown = []string{fmt.Sprintf("why the nodes were separated before %s, where the logs begin", l.moment(notables[0].At))}
 	case finding(notables) != nil:
 		r.Answer = []string{"Apart from that, these logs show no fault of the cluster."}
 	case len(notables) > 0:
 		r.Answer = []string{"These logs show no fault of the cluster, but some events that are worth a look."}
 	case len(healthy) == 0:
-		r.Answer = []string{"These logs do not show how the cluster was doing: they have no line about its quorum, and none about a fault."}
+		r.Answer = []string{"These logs do not show how the cluster was doing: they mention neither its quorum nor a fault."}
 	case covered < 10*time.Minute:
-		r.Answer = []string{fmt.Sprintf("These logs show no trouble, but they cover only %s.", format.Whole(covered))}
+		r.Answer = []string{fmt.Sprintf("These logs show no problem, but they cover only %s.", format.Whole(covered))}
 		r.Why = []string{workedNormally(healthy)}
 	default:
-		r.Answer = []string{"These logs show no trouble."}
+		r.Answer = []string{"These logs show no problem."}
 		r.Why = []string{workedNormally(healthy)}
 	}
 	if r.Cause == CauseNone && l.unknown.count > 0 {
@@ -160,13 +160,13 @@ var cures = map[logs.Kind]string{
 	logs.ClockUnstable:      "check the clock of {nodes}: chronyc tracking",
 	logs.StorageUnreachable: "check that storage, and the path to it from {nodes}: timeout 10 pvesm status",
 	logs.DiskNearlyFull:     "free space on {nodes}: df -h",
-	logs.WatchdogBusy:       "find the program that has the watchdog on {nodes}: fuser -v /dev/watchdog*",
+	logs.WatchdogBusy:       "find the program that holds the watchdog on {nodes}: fuser -v /dev/watchdog*",
 }
 
 // cure returns what to do about a notable line, or "" if it asks for nothing.
 func (s *sign) cure() string {
 	if s.Kind == remark {
-		return cmp.Or(s.row.remedy, "see on {nodes} whether it comes again: journalctl -p warning")
+		return cmp.Or(s.row.remedy, "check on {nodes} whether it happens again: journalctl -p warning")
 	}
 	return cures[s.Kind]
 }
@@ -195,8 +195,8 @@ func (l *Logs) lookedFor() string {
 	}{
 		{logs.Corosync, "Corosync", "lost links, tokens, members and quorum"},
 		{logs.Pmxcfs, "pmxcfs", "an /etc/pve that does not start or hangs"},
-		{logs.LRM, "HA", "lost locks of HA"},
-		{logs.Kernel, "the kernel", "errors of memory, disks and network cards"},
+		{logs.LRM, "HA", "lost HA locks"},
+		{logs.Kernel, "the kernel", "memory, disk and network card errors"},
 	} {
 		ofProxmox := part.daemon == logs.Pmxcfs || part.daemon == logs.LRM
 		switch {
@@ -208,7 +208,7 @@ func (l *Logs) lookedFor() string {
 	}
 
 	if !slices.ContainsFunc(l.nodes, (*node).relevant) {
-		return "quorumwatch knows none of these lines: it needs those of " + format.List(absent) + "."
+		return "quorumwatch recognizes none of these lines: it needs the messages of " + format.List(absent) + "."
 	}
 
 	text := "quorumwatch looked for " + strings.Join(append(examined, "restarts and crashes"), "; for ")
@@ -218,7 +218,7 @@ func (l *Logs) lookedFor() string {
 
 	text += ", and found no fault"
 	if len(absent) > 0 {
-		text += ", but it had no lines of " + format.List(absent) + " to examine"
+		text += ", but it had no messages from " + format.List(absent) + " to examine"
 	}
 	return text + "."
 }
@@ -230,5 +230,5 @@ func (s *sign) opensLog() bool {
 }
 
 func workedNormally(nodes []*node) string {
-	return fmt.Sprintf("As far as these lines go, the cluster worked normally: %s logged a working membership, and no warning.", format.List(nodeNames(nodes)))
+	return fmt.Sprintf("As far as these logs show, the cluster worked normally: %s logged a working membership, and no warning.", format.List(nodeNames(nodes)))
 }

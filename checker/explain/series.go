@@ -86,7 +86,7 @@ func (l *Logs) howOften(s *series) string {
 	case len(names) == 2 && len(first.pairs) > 0:
 		text += ", always between " + format.List(names)
 	case len(names) > 0:
-		text += ", always to " + format.List(names)
+		text += ", always affecting " + format.List(names)
 	}
 	if first.link != incident.AllLinks {
 		text += fmt.Sprintf(", always on link %d", first.link)
@@ -111,7 +111,7 @@ func (s *series) schedule() string {
 	case every(24*time.Hour, 30*time.Minute):
 		return "at about " + first.Format("15:04")
 	case every(time.Hour, 90*time.Second):
-		return fmt.Sprintf("about %d min after the full hour", first.Minute())
+		return fmt.Sprintf("about %d min past the hour", first.Minute())
 	}
 	return ""
 }

@@ -38,7 +38,7 @@ func TestThreeSentences(t *testing.T) {
 
 func TestAllClearNamesItsLimits(t *testing.T) {
 	answer := explainText(t, healthy).Answer
-	if !regexp.MustCompile(`looked for an /etc/pve that.*no lines of Corosync, HA and the kernel`).MatchString(answer[1]) {
+	if !regexp.MustCompile(`looked for an /etc/pve that.*no messages from Corosync, HA and the kernel`).MatchString(answer[1]) {
 		t.Error(answer)
 	}
 }
@@ -99,7 +99,7 @@ func TestSeries(t *testing.T) {
 
 		r := explainText(t, log)
 		counted := len(r.Series) == 1 && r.Series[0].Count == count && strings.Contains(r.Answer[0], fmt.Sprint(count, " times"))
-		if !counted || !strings.Contains(r.Answer[0], "always to elm") || strings.Contains(r.Answer[2], "job that runs at about") != nightly {
+		if !counted || !strings.Contains(r.Answer[0], "always affecting elm") || strings.Contains(r.Answer[2], "job that runs at about") != nightly {
 			t.Errorf("%d stalls, nightly %v: %+v, %s", count, nightly, r.Series, r.Answer)
 		}
 	}
@@ -143,7 +143,7 @@ func TestLackOfMemory(t *testing.T) {
 		{[]string{invoked, "kernel: Out of memory: " + killed("kvm"), unit}, "host-stall likely out-of-memory", "program kvm was killed.*do: compare the memory"},
 		{[]string{unit}, "host-stall possible out-of-memory", "a program was killed"},
 		{[]string{"kernel: Out of memory: " + killed("corosync")}, "corosync-crash certain out-of-memory", "run out of memory.*do: compare the memory"},
-		{[]string{invoked, "kernel: Memory cgroup out of memory: " + killed("java"), unit}, "unknown none ", "container or service used up"},
+		{[]string{invoked, "kernel: Memory cgroup out of memory: " + killed("java"), unit}, "unknown none ", "container or service reached its memory limit"},
 	} {
 		var log string
 		for _, line := range c.lines {
@@ -188,7 +188,7 @@ func TestCureOfFlaps(t *testing.T) {
 
 	log += logLine(150*time.Second, "elm", "corosync[9]: [KNET  ] link: host: 2 link: 0 is down")
 	log += logLine(156*time.Second, "elm", "corosync[9]: [TOTEM ] A new membership (1.5b) was formed. Members left: 2")
-	if r := explainText(t, log); !strings.HasPrefix(r.Advice[0], "first repair the connection: where these logs end, elm is still without node 2") || !strings.HasPrefix(r.Advice[1], cure) {
+	if r := explainText(t, log); !strings.HasPrefix(r.Advice[0], "first repair the connection: at the end of these logs, elm is still separated from node 2") || !strings.HasPrefix(r.Advice[1], cure) {
 		t.Error(r.Advice)
 	}
 }

@@ -66,7 +66,7 @@ func (l *Logs) explainTimeless() *Report {
 
 	r := &Report{Cause: CauseUnknown, Confidence: None, Resets: map[string]Reset{}}
 	r.Lines = LineCount{Read: l.lines, Unknown: l.unknown.count, Undated: l.lines, Unreadable: max(0, l.gaps.unreadable()-l.lines), Other: l.gaps.otherLines}
-	r.Obstacles = []string{obstacleTexts[l.timeless[0].why], "this makes a good log: " + GoodLog}
+	r.Obstacles = []string{obstacleTexts[l.timeless[0].why], "to collect a usable log, run: " + GoodLog}
 
 	l.weighSigns()
 	faults := withoutSymptoms(l.proven(causes))
@@ -80,7 +80,7 @@ func (l *Logs) explainTimeless() *Report {
 	if f != nil && f.name != CauseUnknown {
 		r.Advice = texts(l.advice(f))
 	}
-	r.Advice = append(r.Advice, "get the logs of all nodes with their times, and run this again")
+	r.Advice = append(r.Advice, "get the logs of all nodes with timestamps, and run explain again")
 
 	if f == nil {
 		r.Answer = []string{"None of these lines shows a fault by itself.", withoutTimes, whatToDo(r.Advice)}

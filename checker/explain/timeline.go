@@ -70,7 +70,7 @@ func (l *Logs) timeline(faults, known []*fault) []Event {
 	for i := range out {
 		switch e := &out[i]; {
 		case e.Event == eventLinksDown && e.Count > 1:
-			e.Event, e.Text = eventLinkFlap, "{one} lost contact with {other} again and again"
+			e.Event, e.Text = eventLinkFlap, "{one} repeatedly lost contact with {other}"
 		case e.Event == eventLinkUp: // only the last return of the link counts
 			e.At, e.Count = e.Until, 1
 		}
@@ -194,8 +194,8 @@ func shorten(all []Event, faults []*fault) []Event {
 // scatteredTexts are the texts of events whose pairs of nodes make no two sides. {one} stands for the pairs.
 var scatteredTexts = map[string]string{
 	eventLinksDown: "contact was lost between {one}",
-	eventLinkFlap:  "contact was lost again and again between {one}",
-	eventLinkUp:    "contact was back between {one}",
+	eventLinkFlap:  "contact was repeatedly lost between {one}",
+	eventLinkUp:    "contact was restored between {one}",
 	eventNodeLeft:  "the cluster split between {one}",
 }
 
@@ -228,10 +228,10 @@ func (l *Logs) finish(e *Event) {
 		switch e.Event {
 		case eventNodeLeft:
 			if e.Text = "the cluster split in two: {one} on one side, {other} on the other"; other == "each other" {
-				e.Text = "the cluster fell apart: each node was alone"
+				e.Text = "the cluster split completely: each node was on its own"
 			}
 		case eventNodeJoined:
-			e.Text = "the nodes were one cluster again"
+			e.Text = "the nodes formed one cluster again"
 		}
 	}
 	if text, ok := scatteredTexts[e.Event]; ok && scattered {

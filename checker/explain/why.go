@@ -23,7 +23,7 @@ func (l *Logs) clockNotes() (out []string) {
 				word = "behind"
 			}
 			out = append(out, fmt.Sprintf("The clock of %s is %s %s the others: both logged the same events at different times. "+
-				"All times here are those of the others, except in PROOF.", n.name, format.Whole(n.ahead.Abs()), word))
+				"All times shown follow the other nodes' clocks, except in PROOF.", n.name, format.Whole(n.ahead.Abs()), word))
 		}
 	}
 	return out
@@ -51,14 +51,14 @@ func (l *Logs) networkReasons(f *fault) (out []statement) {
 		say(f.signs, "Contact was lost only between these two sides, never within %s.", format.List(l.names(b)))
 	}
 	if a != nil && (f.confidence == Certain || slices.ContainsFunc(f.ids, func(id uint32) bool { return !f.loggedBy(id) && l.ranOn(id, f.downs) })) {
-		say(f.signs, "Both ends went on logging, so neither failed: the fault is between them.")
+		say(f.signs, "Both sides kept logging, so neither of them failed: the fault is in the network between them.")
 	}
 	if others, lines := l.keptLinks(f); f.name != CauseUnknown {
-		say(lines, "%s logged at that time, and lost no link.", format.List(nodeNames(others)))
+		say(lines, "%s kept logging at that time, and lost no link.", format.List(nodeNames(others)))
 	}
 
 	again, lines := l.restarted(f)
-	say(lines, "%s restarted meanwhile: its pmxcfs (/etc/pve) has had a different PID since then.", format.List(l.names(again)))
+	say(lines, "%s restarted in the meantime: its pmxcfs (/etc/pve) has had a different PID since then.", format.List(l.names(again)))
 
 	for _, side := range f.sides {
 		if lost, lines := l.bystanders(f, side); len(lost) > 1 {
@@ -69,13 +69,13 @@ func (l *Logs) networkReasons(f *fault) (out []statement) {
 
 	switch {
 	case f.link != incident.AllLinks && (f.token || f.left):
-		say(f.signs, "Only link %d is affected, but the token was lost at that time: another link may have taken over too late.", f.link)
+		say(f.signs, "Only link %d is affected, but the token timed out at that time: another link may have taken over too late.", f.link)
 	case f.link != incident.AllLinks && f.healed:
 		say(f.signs, "Only link %d is affected. Another link carried the traffic, so quorum was never in danger from it.", f.link)
 	case f.link != incident.AllLinks:
-		say(f.signs, "Only link %d is affected, as far as these logs go: Corosync does not report the peer as unreachable.", f.link)
+		say(f.signs, "Only link %d is affected, as far as these logs show: Corosync does not report the peer as unreachable.", f.link)
 	case l.configuredWithOneLink():
-		say(f.signs, "The cluster has only one Corosync link, so nothing could take over.")
+		say(f.signs, "The cluster has only one Corosync link, so there was no backup link to take over.")
 	}
 
 	if s := l.linesOf(f, f.from.Add(-time.Minute), f.to, logs.StorageUnreachable); len(s) > 0 {
@@ -92,13 +92,13 @@ func (l *Logs) culprit(f *fault) string {
 	case l.everyPair(f.pairs):
 		return "All nodes lost contact with all others at the same time, so the shared network failed, not a node."
 	case slices.ContainsFunc(f.downs, down.keptOut):
-		return "No node was dead: other links stayed up, and the ring still did not form, as when one port of a bond or one path fails."
+		return "No node was down: other links stayed up, and the ring still did not form. That happens when one port of a bond or one path fails."
 	case l.onlyWitness(f) && f.confidence == Likely:
-		return fmt.Sprintf("These logs do not show which part of it failed, and the log of %s looks the same if all other nodes lost their power.", f.nodes[0].name)
+		return fmt.Sprintf("These logs do not show which part of the network failed, and the log of %s would look the same if all other nodes had lost power.", f.nodes[0].name)
 	case len(one) == 1 && len(others) > 1 && slices.ContainsFunc(others, f.loggedBy) && len(others)+1 == len(l.allIDs()):
-		return fmt.Sprintf("Each lost path ends at %s, so the fault is most likely there: its cable, its port or its card.", l.names(one)[0])
+		return fmt.Sprintf("Every failed path ends at %s, so the fault is most likely there: in its cable, its switch port or its network card.", l.names(one)[0])
 	}
-	return "These logs do not show which part of it failed: a switch, a cable or a line."
+	return "These logs do not show which part of the network failed: a switch, a cable or an uplink."
 }
 
 // whyAbsent says what can be behind the loss of a node that logged nothing, by how long it lasted.
@@ -107,7 +107,7 @@ func (f *fault) whyAbsent() string {
 	case brief && f.cause == unheard:
 		return "No node restarts that fast: the network failed for a moment, or that node stalled."
 	case brief:
-		return "No node restarts that fast: it was cut off or stalled, or its Corosync started anew."
+		return "No node restarts that fast: it was cut off or stalled, or its Corosync was restarted."
 	}
 	return "These logs do not show why: that node may have crashed, lost power, stalled or been cut off."
 }
@@ -143,7 +143,7 @@ func (l *Logs) absenceReasons(f *fault) []statement {
 	}
 	spoke := slices.ContainsFunc(n.between(f.from.Add(-clockNoise), to), func(s *sign) bool { return s.daemon() == logs.Corosync })
 	if n.daemons[logs.Corosync] && !spoke && n.lastBefore(to).After(from.Add(briefDowntime)) {
-		out = append(out, f.say(f.signs, "Other programs on %s went on logging, but its Corosync logged nothing. "+
+		out = append(out, f.say(f.signs, "Other programs on %s kept logging, but its Corosync logged nothing. "+
 			"A Corosync that is cut off logs its lost links, so this one probably hung.", n.name)...)
 	}
 	if s := n.first(from, to, logs.CorosyncStops, logs.CorosyncStop); s != nil {
@@ -188,7 +188,7 @@ func (l *Logs) stopReasons(f *fault) (out []statement) {
 			disarmed = append(disarmed, e.node.lastOfHA(e.At))
 		}
 		if s := e.node.first(e.At.Add(-30*24*time.Hour), e.At.Add(-quietPeriod), logs.WatchdogOther, logs.WatchdogBusy); s != nil && !s.node.shuttingDown(s.At) {
-			out = append(out, f.say(one(s), "Another program than HA had a watchdog on %s, which resets a node that hangs. %s logged: %s", e.node.name, s.Program, s.Text)...)
+			out = append(out, f.say(one(s), "A program other than HA held a watchdog on %s, which resets a node that hangs. %s logged: %s", e.node.name, s.Program, s.Text)...)
 		}
 	}
 	return append(out, f.say(disarmed, "HA was not active on %s, so its watchdog did not fence %s.",
@@ -223,7 +223,7 @@ func (l *Logs) healthy(f *fault) []statement {
 	if len(others) < 2 {
 		return nil
 	}
-	return f.say(lines, "%s never lost contact with each other in these lines.", format.List(nodeNames(others)))
+	return f.say(lines, "%s never lost contact with each other in these logs.", format.List(nodeNames(others)))
 }
 
 // effects describes the consequences of the fault for the cluster.
@@ -232,7 +232,7 @@ func (l *Logs) effects(f *fault) (out []statement) {
 
 	if fenced := f.by(ByWatchdog); !f.provesReset {
 		say(l.linesOfEnds(fenced), "%s %sfenced (a hard reboot) because HA was active there: "+
-			"HA fences a node that could not renew its lock for %s, so that its guests can start elsewhere. This was %snot a crash.",
+			"HA fences a node that cannot renew its lock for %s, so that its guests can be started elsewhere. This was %snot a crash.",
 			wasWere(endNames(fenced)), perhaps(fenced), watchdogTimeout, perhaps(fenced))
 	}
 	if revived := f.revived(); len(revived) > 0 {
@@ -245,15 +245,15 @@ func (l *Logs) effects(f *fault) (out []statement) {
 	recovery := slices.Concat(f.returns(), l.signs(f.from.Add(-clockNoise), f.to.Add(nearby), logs.LinkUp, logs.LinkReset, logs.NewMembership))
 	switch held := l.ringHeld(f); {
 	case held && f.token:
-		say(recovery, "No node lost quorum. The nodes lost their regular contact, the token, but no node left the cluster.")
+		say(recovery, "No node lost quorum. The token timed out, but no node left the cluster.")
 	case held:
 		say(recovery, "No node lost quorum, and no node left the cluster.")
 	case l.quorateThroughout(f):
-		say(l.signs(f.from, f.to, logs.WriteTimeout), "No node lost quorum in these lines: programs waited for locks, which they do only with quorum.")
+		say(l.signs(f.from, f.to, logs.WriteTimeout), "No node lost quorum in these logs: programs waited for locks, which they do only with quorum.")
 	}
 
 	if s := l.signs(f.from.Add(-nearby), f.to.Add(nearby), logs.DeviceUnreachable); len(s) > 0 && !f.ofDevice && f.without == nil {
-		say(s, "%s could not reach the QDevice either, so it had no vote from it.", s[0].node.name)
+		say(s, "%s could not reach the QDevice either, so it did not get the QDevice's vote.", s[0].node.name)
 	}
 	return append(out, l.takeover(f)...)
 }
@@ -282,12 +282,12 @@ func (l *Logs) quorumLost(f *fault) (out []statement) {
 		keptRunning := i < 0 && s.back && (s.tooShortToReset() || l.survived(s.node, f))
 		switch {
 		case fenced && s.to.Before(f.ends[i].At.Add(clockNoise)):
-			text += ", and had it again at " + l.clock(s.to) + ": too late for HA to renew the watchdog"
+			text += ", and regained it at " + l.clock(s.to) + ": too late for HA to renew the watchdog"
 		case (!keptRunning || l.pacemaker()) && len(f.spells) == 1 && len(f.ends) == 0:
 			continue // The summary says as much.
 		case !keptRunning || l.pacemaker():
 		case s.length() < proxmox.WatchdogTimeout:
-			text += "; it was over before HA would have fenced a node with HA guests (" + watchdogTimeout + ")"
+			text += "; quorum returned before HA would have fenced a node with HA guests (" + watchdogTimeout + ")"
 		default:
 			text += " and continued to run, so HA was not active there"
 		}
@@ -344,8 +344,8 @@ func (l *Logs) takeover(f *fault) (out []statement) {
 	}
 
 	if len(f.by(ByWatchdog)) == 0 {
-		out = f.say(moved, "\"fence\" and \"fencing\" in the log of the HA manager only mean that it started the guests elsewhere. "+
-			"A node that was still running by then has fenced itself; one that was off has not.")
+		out = f.say(moved, "\"fence\" and \"fencing\" in the HA manager's log only mean that it started the guests elsewhere. "+
+			"A node that was still running at that point has fenced itself; a node that was already off has not.")
 	}
 	failed, _ := l.stranded(f)
 	return append(out, f.say(failed, "HA could not start %s elsewhere%s. A guest can only move if its disks are on shared or replicated storage.",

@@ -25,7 +25,7 @@ const (
 	maxUnpacked    = 8 << 30
 )
 
-const unpackFirst = "unpack it, and name the directory"
+const unpackFirst = "unpack it, and pass the directory"
 
 var errTooLarge = errors.New("too large")
 

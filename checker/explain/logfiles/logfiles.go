@@ -78,7 +78,7 @@ func (r *Reader) Finish() (warnings []error, err error) {
 	if r.Logs.Lines() > 0 {
 		return r.faults, nil
 	}
-	none := &refusal{errors.New("no log found"), "make a log on each node: " + explain.GoodLog}
+	none := &refusal{errors.New("no log found"), "collect a log on each node: " + explain.GoodLog}
 	return nil, errors.Join(append(r.faults, none)...)
 }
 
@@ -184,7 +184,7 @@ func (r *Reader) text(f logFile, in io.Reader) error {
 		return errors.New(content.Obstacle)
 	case pasted.Is(content.Other) && !f.member:
 		return &refusal{
-			errors.New("the status of Corosync in it shows one moment, and is not used here"),
+			errors.New("the Corosync status in it only shows a single moment, and is not used here"),
 			"to see what it means: quorumwatch plan --status " + input.ShellWord(f.name),
 		}
 	}

@@ -81,7 +81,7 @@ func (r *Reader) unpack(f logFile, in io.Reader) error {
 	case begins("LPKSHH"):
 		return &refusal{errors.New("a binary systemd journal"), "convert it to text first: journalctl -o short-iso --file NAME > journal.log"}
 	case begins("7z\xbc\xaf"), begins("Rar!"):
-		return &refusal{errors.New("an archive of 7-Zip or RAR"), unpackFirst}
+		return &refusal{errors.New("a 7-Zip or RAR archive"), unpackFirst}
 	case input.IsUTF16(start), begins(input.BOM): // PowerShell's >, and Notepad
 		return r.text(f, transform.NewReader(rest, unicode.BOMOverride(transform.Nop)))
 	default:
@@ -135,8 +135,8 @@ func (r *Reader) zip(f logFile, source, content io.Reader) error {
 			return err
 		}
 		if len(data) > maxStreamZip {
-			err := fmt.Errorf("a zip that is not a file is too large: the limit is %d MiB", maxStreamZip>>20)
-			return &refusal{err, "save it, and name the file"}
+			err := fmt.Errorf("the zip archive is too large to read from a pipe: the limit is %d MiB", maxStreamZip>>20)
+			return &refusal{err, "save it, and pass the file name"}
 		}
 		whole, size = bytes.NewReader(data), int64(len(data))
 	}

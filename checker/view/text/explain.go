@@ -125,9 +125,9 @@ func basisText(r *explain.Report) string {
 
 	switch {
 	case r.Lines.Unknown > 0:
-		text += "; " + format.Count(r.Lines.Unknown, "line") + " of cluster daemons not understood"
+		text += "; " + format.Count(r.Lines.Unknown, "line") + " from cluster daemons not recognized"
 	case r.Lines.Unreadable == 0:
-		text += "; all lines of cluster daemons understood"
+		text += "; all lines from cluster daemons recognized"
 	}
 	if r.Lines.Unreadable > 0 {
 		text += "; " + format.Count(r.Lines.Unreadable, "more line") + " could not be read"
@@ -155,7 +155,7 @@ func otherIncidents(r *explain.Report) (out []string) {
 			folded[i.Series] = true
 			s := r.Series[i.Series-1]
 			if place == 0 {
-				s.Text = fmt.Sprintf("the same, %d times in all", s.Count)
+				s.Text = fmt.Sprintf("the same, %d times in total", s.Count)
 			}
 			out = append(out, fmt.Sprintf("%s to %s, %s: %s", s.From.Format(full), s.To.Format(full), s.Cause, s.Text))
 		}
@@ -228,8 +228,8 @@ func ExplainHTML(w io.Writer, r *explain.Report) error {
 	}
 	lists := []list{
 		{"Why", r.Why}, {"Other incidents", otherIncidents(r)}, {"What would prevent it", r.Advice},
-		{"What these logs do not show", r.Unknown}, {"Lines that quorumwatch does not know", lineTexts(r, r.Unrecognized)},
-		{"What was in the way of reading them", r.Obstacles},
+		{"What these logs do not show", r.Unknown}, {"Lines that quorumwatch does not recognize", lineTexts(r, r.Unrecognized)},
+		{"Problems with reading the logs", r.Obstacles},
 	}
 	return page.Execute(w, struct {
 		*explain.Report
