@@ -111,6 +111,6 @@ func (f *Figures) tripSentence() string {
 		return ""
 	}
 
-	return fmt.Sprintf("In the slowest period a round trip took %s, and one in ten took %s; %s is usual.",
+	return fmt.Sprintf("In the slowest period, the round-trip time was typically %s, and %s for about one packet in ten; the usual value is %s.",
 		format.Time(slowest.Typical.Duration()), format.Time(slowest.High.Duration()), format.Time(slowest.Usual.Duration()))
 }

@@ -250,10 +250,10 @@ func TestUnmeasuredEdge(t *testing.T) {
 		states []trace.State // Each lasts 10 s.
 		want   string
 	}{
-		{[]trace.State{arrived, lost, arrived}, "stopped for 10 s."},
-		{[]trace.State{arrived, lost, unknown, arrived}, "stopped for at least 10 s."},
-		{[]trace.State{arrived, unknown, lost, arrived}, "stopped for at least 10 s."},
-		{[]trace.State{unknown, arrived, lost, arrived, unknown}, "stopped for 10 s."},
+		{[]trace.State{arrived, lost, arrived}, "was down for 10 s."},
+		{[]trace.State{arrived, lost, unknown, arrived}, "was down for at least 10 s."},
+		{[]trace.State{arrived, unknown, lost, arrived}, "was down for at least 10 s."},
+		{[]trace.State{unknown, arrived, lost, arrived, unknown}, "was down for 10 s."},
 	} {
 		c := newScene()
 		for _, state := range test.states {

@@ -45,7 +45,7 @@ func (s *Report) Headline() string {
 
 	switch {
 	case cause == incident.MTU && p.Large != nil:
-		return fmt.Sprintf("The path between %s and %s dropped UDP packets with more than %d bytes of data.", a, b, p.Large.Passes)
+		return fmt.Sprintf("The path between %s and %s dropped UDP packets with more than %d bytes of payload.", a, b, p.Large.Passes)
 	case cause == incident.Flows && p.Flows != nil:
 		return fmt.Sprintf("The path from %s to %s lost packets from %d of %d source ports.", a, b, p.Flows.Faulty, p.Flows.Of)
 	case cause.IsLocal() || cause == incident.Delay && len(f.Stops) == 0 && !slices.ContainsFunc(f.Periods, isLossy):
@@ -55,7 +55,7 @@ func (s *Report) Headline() string {
 	loss := p.lossClause(&f)
 	switch {
 	case loss != "" && len(f.Stops) > 0:
-		return fmt.Sprintf("%s. %s outside of that time.", downtimes(&f), loss)
+		return fmt.Sprintf("%s. %s during the remaining time.", downtimes(&f), loss)
 	case loss != "":
 		return loss + "."
 	case len(f.Stops) > 0:
@@ -94,7 +94,7 @@ func (p *Pair) lossClause(f *Figures) string {
 // downtimes counts the downtimes, and gives their length.
 func downtimes(f *Figures) string {
 	if len(f.Stops) > 1 {
-		return fmt.Sprintf("%d outages, %s in all", len(f.Stops), f.stoppedText())
+		return fmt.Sprintf("%d outages, %s in total", len(f.Stops), f.stoppedText())
 	}
 	return "An outage of " + f.stoppedText()
 }
@@ -122,11 +122,11 @@ func (p *Pair) stopSentence(f *Figures) string {
 
 	switch {
 	case len(f.Stops) > 1:
-		return fmt.Sprintf("The path %s stopped %s, for %s in all.", where, Times(len(f.Stops)), f.stoppedText())
+		return fmt.Sprintf("The path %s was down %s, for %s in total.", where, Times(len(f.Stops)), f.stoppedText())
 	case first.Continues:
-		return fmt.Sprintf("The path %s stopped, for at least %s.", where, Length(f.Stopped()))
+		return fmt.Sprintf("The path %s was down for at least %s.", where, Length(f.Stopped()))
 	}
-	return fmt.Sprintf("The path %s stopped for %s.", where, f.stoppedText())
+	return fmt.Sprintf("The path %s was down for %s.", where, f.stoppedText())
 }
 
 // Lead adds the period, the direction and the route to the Headline.
@@ -138,7 +138,7 @@ func (s *Report) Lead() string {
 	p := &s.Pairs[0]
 	f := p.Figures()
 	if f.Out.Sent+f.Back.Sent == 0 {
-		return "No packets of this period are recorded yet."
+		return "No packets have been recorded for this period yet."
 	}
 
 	when, lost := Period(f.From, f.To), Period(f.lossSpan())
@@ -146,13 +146,13 @@ func (s *Report) Lead() string {
 	oneWay := f.Out.Lossy() != f.Back.Lossy()
 	switch {
 	case p.Coarse:
-		sentences = append(sentences, fmt.Sprintf("The figures cover the time %s UTC.", when))
+		sentences = append(sentences, fmt.Sprintf("The figures cover the period %s UTC.", when))
 	case f.Out.Lost+f.Back.Lost == 0:
 		sentences = append(sentences, fmt.Sprintf("No small packet was lost %s UTC.", when))
 	case oneWay && len(f.Stops) > 0:
-		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, between the outages in this direction only.", lost))
+		sentences = append(sentences, fmt.Sprintf("The packet loss lasted %s UTC. Between the outages, it affected this direction only.", lost))
 	case oneWay:
-		sentences = append(sentences, fmt.Sprintf("The loss lasted %s UTC, in this direction only.", lost))
+		sentences = append(sentences, fmt.Sprintf("The packet loss lasted %s UTC, and affected this direction only.", lost))
 	default:
 		sentences = append(sentences, fmt.Sprintf("Packets were lost %s UTC.", lost))
 	}
@@ -162,7 +162,7 @@ func (s *Report) Lead() string {
 		sentences = append(sentences, fmt.Sprintf("The %s lasted %s.", downtimes, f.stoppedText()))
 	}
 	if s.Incident != nil && s.Incident.Period.Lasts {
-		sentences = append(sentences, "The fault has not ended.")
+		sentences = append(sentences, "The fault is ongoing.")
 	}
 	sentences = append(sentences, f.tripSentence(), p.routeSentence(), s.hostSentence(p))
 	return strings.Join(strings.Fields(strings.Join(sentences, " ")), " ")
@@ -171,14 +171,14 @@ func (s *Report) Lead() string {
 // leadWithoutPairs says when an incident happened, and why its sheet has no packets.
 func (s *Report) leadWithoutPairs() string {
 	i := s.Incident
-	why := "The agent has no record of packets for it."
+	why := "The agent has no packet recording for it."
 	switch {
 	case i.Traits().Condition:
-		why = "It did not concern the paths between the nodes, and only those are recorded packet by packet."
+		why = "It did not affect the paths between the nodes, and only those are recorded packet by packet."
 	case i.Cause.IsLocal() || i.Place.Host:
-		why = "The fault lay in a host, so there is nothing to show to a provider."
+		why = "The fault was in a host, so there is nothing to show to a provider."
 	}
-	return fmt.Sprintf("It showed %s UTC. %s", Period(incident.Span(i)), why)
+	return fmt.Sprintf("The incident lasted %s UTC. %s", Period(incident.Span(i)), why)
 }
 
 // routeSentence says how the route during the fault differed. It is empty if it did not, or if that is unknown.
@@ -188,10 +188,10 @@ func (p *Pair) routeSentence() string {
 	}
 
 	if n := p.NewRouters(); n > 0 {
-		return fmt.Sprintf("Meanwhile the route had %s.", format.Count(n, "new router"))
+		return fmt.Sprintf("During the fault, the route had %s.", format.Count(n, "new router"))
 	}
 	if hops := p.During.Hops; !p.During.Reached && p.Before.Reached && len(hops) > 0 {
-		return fmt.Sprintf("Meanwhile the last hop that answered was %s.", hops[len(hops)-1].Address)
+		return fmt.Sprintf("During the fault, the last hop that answered was %s.", hops[len(hops)-1].Address)
 	}
 	return ""
 }
@@ -211,12 +211,12 @@ func (s *Report) hostSentence(p *Pair) string {
 			if r.At.IsZero() {
 				return fmt.Sprintf("The host %s went down during the incident, so later losses say nothing about the network.", e.Address)
 			}
-			return fmt.Sprintf("The host %s went down at %s. The time until it was back does not count.", e.Address, r.At.UTC().Format(time.TimeOnly))
+			return fmt.Sprintf("The host %s went down at %s. The time until it was back is not counted.", e.Address, r.At.UTC().Format(time.TimeOnly))
 		}
 	}
 
 	if cause := s.Incident.Cause; cause == incident.Stall || cause == incident.Interface {
-		return "The fault of the host may explain these losses."
+		return "The host's own fault may explain this packet loss."
 	}
 	return ""
 }
@@ -232,10 +232,10 @@ func (s *Report) Method() string {
 		text = fmt.Sprintf("%s sent numbered UDP packets to port %d, and the other end numbered its replies.", p.From.Address, s.Port)
 	}
 	if p.Coarse {
-		text += " The list has the outages of incidents and of the last hour."
+		text += " The list contains the outages of incidents and those of the last hour."
 	}
 	text += fmt.Sprintf(" An outage is %s or more without a packet.", Length(leastDowntime))
-	text += fmt.Sprintf(" Times are by the clock of %s, to %s.", s.Node.Name, Length(2*p.Slot.Duration()))
+	text += fmt.Sprintf(" Times are taken from the clock of %s, and are accurate to %s.", s.Node.Name, Length(2*p.Slot.Duration()))
 
 	if slices.ContainsFunc(f.Stops, func(x Stop) bool { return x.Presumed || x.Direction == checker.DirectionUnknown }) {
 		text += " Where a direction is unknown, packets without a reply count as lost."
@@ -246,7 +246,7 @@ func (s *Report) Method() string {
 
 	missing := instants.Earlier(f.To, p.Until).Sub(f.From) - time.Duration(min(f.Out.Sent, f.Back.Sent))*p.Slot.Duration()
 	if missing > time.Second && !p.Coarse && !p.Reflector {
-		text += fmt.Sprintf(" %s of the period were not measured or had another cause, and do not count.", format.Round(missing))
+		text += fmt.Sprintf(" %s of the period were not measured or had another cause, and are not counted.", format.Round(missing))
 	}
 	return text
 }
@@ -255,12 +255,12 @@ func (s *Report) Method() string {
 func (p *Pair) Summary() string {
 	f := p.Figures()
 	out, back, _ := f.Loss()
-	loss := fmt.Sprintf("%s lost out, %s back", format.Percent(out), format.Percent(back))
+	loss := fmt.Sprintf("%s packet loss outbound, %s inbound", format.Percent(out), format.Percent(back))
 	if len(f.Stops) == 0 {
 		return loss
 	}
 
-	downtimes := fmt.Sprintf("100 %% lost in %s of %s", format.Count(len(f.Stops), "outage"), f.stoppedText())
+	downtimes := fmt.Sprintf("100 %% packet loss in %s of %s", format.Count(len(f.Stops), "outage"), f.stoppedText())
 	if p.lossClause(&f) == "" {
 		return downtimes
 	}
@@ -287,7 +287,7 @@ func (s Stop) Words(from, to string) string {
 func Cost(i *checker.Incident) string {
 	var costs []string
 	if i.TokenLosses > 0 {
-		costs = append(costs, "Corosync lost the token "+Times(i.TokenLosses)+".")
+		costs = append(costs, "The token timed out "+Times(i.TokenLosses)+".")
 	}
 	if !i.Split.IsZero() {
 		costs = append(costs, "The cluster split.")
@@ -308,13 +308,13 @@ func Cost(i *checker.Incident) string {
 func (s *Report) CostRemark() string {
 	switch i := s.Incident; {
 	case i.PartOf != "":
-		return "This was a part of incident " + i.PartOf + ", which has the cost of the outage."
+		return "This was part of incident " + i.PartOf + ", which shows the impact of the outage."
 	case i.PartlyUnmeasured():
-		return "The agent on " + s.Node.Name + " did not run all the time, and may have missed damage."
+		return "The agent on " + s.Node.Name + " was not running the whole time, and may have missed some of the impact."
 	case Cost(i) != "", i.Traits().Condition, i.Worst == checker.Critical:
 		return ""
 	}
-	return s.Node.Name + " attributes no lost token and no split to this incident."
+	return s.Node.Name + " attributes no token timeout and no network partition to this incident."
 }
 
 // Reason returns what counters, tasks and routes said about an incident.

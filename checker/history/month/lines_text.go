@@ -14,16 +14,16 @@ import (
 // Answer says in one sentence which line is the worst, and when.
 func (all Lines) Answer() string {
 	if !slices.ContainsFunc(all, func(l Line) bool { return len(l.Chart.Points) > 0 }) {
-		return "No line has been measured yet."
+		return "No link has been measured yet."
 	}
 
 	switch worst := &all[max(slices.IndexFunc(all, Line.hadFault), 0)]; {
 	case !worst.hadFault():
 		return "No link had an outage, packet loss or high latency while it was measured."
 	case len(all) == 1:
-		return fmt.Sprintf("The only line is %s: it %s.", worst.Name, worst.faults())
+		return fmt.Sprintf("The only link is %s: it %s.", worst.Name, worst.faults())
 	default:
-		return fmt.Sprintf("The worst line is %s: it %s.", worst.Name, worst.faults())
+		return fmt.Sprintf("The worst link is %s: it %s.", worst.Name, worst.faults())
 	}
 }
 
@@ -62,12 +62,12 @@ func (l Line) Summary() string {
 func (l Line) faults() string {
 	var clauses []string
 	if p := l.lossiest; p.loss > 0 {
-		clauses = append(clauses, fmt.Sprintf("lost %s of its packets at worst, %s", format.Loss(p.loss), periodText(p.begin, p.length)))
+		clauses = append(clauses, fmt.Sprintf("lost up to %s of its packets %s", format.Loss(p.loss), periodText(p.begin, p.length)))
 	}
 
 	if downtimes := l.Chart.Downtimes; len(downtimes) > 0 {
 		longest := slices.MaxFunc(downtimes, func(a, b chart.Downtime) int { return cmp.Compare(a.Length, b.Length) })
-		text := fmt.Sprintf("carried nothing for %s on %s", format.Round(longest.Length), longest.At.Format("2 January at 15:04"))
+		text := fmt.Sprintf("was down for %s on %s", format.Round(longest.Length), longest.At.Format("2 January at 15:04"))
 		if len(downtimes) > 1 {
 			text += fmt.Sprintf(" (the longest of %d outages)", len(downtimes))
 		}
@@ -75,11 +75,11 @@ func (l Line) faults() string {
 	}
 
 	if p := l.down; p.down > 0 {
-		clauses = append(clauses, fmt.Sprintf("was down for %s in all %s", format.Round(p.down), periodText(p.begin, p.length)))
+		clauses = append(clauses, fmt.Sprintf("was down for %s in total %s", format.Round(p.down), periodText(p.begin, p.length)))
 	}
 
 	if p := l.slowest; p.trip > 0 {
-		clauses = append(clauses, fmt.Sprintf("took %s for a round trip %s", format.Round(p.trip), periodText(p.begin, p.length)))
+		clauses = append(clauses, fmt.Sprintf("had a latency of %s %s", format.Round(p.trip), periodText(p.begin, p.length)))
 	}
 
 	if len(clauses) == 0 {

@@ -128,7 +128,7 @@ func TestVerdict(t *testing.T) {
 		if got := m.Changes[0].Verdict(true); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q: %+v", name, got, c.want, m.Changes[0].Rows(true))
 		}
-		if name == "helped" && !strings.Contains(m.Lead(), "between 23:00 and 01:00 on 10 days, last on 4 December") {
+		if name == "helped" && !strings.Contains(m.Lead(), "between 23:00 and 01:00 on 10 days, most recently on 4 December") {
 			t.Error(m.Lead())
 		}
 	}

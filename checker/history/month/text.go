@@ -53,15 +53,15 @@ func (m *Month) Headline() string {
 	case down > 0:
 		return fmt.Sprintf("%s went down %s.", format.Count(down, "node"), span)
 	case worst.NoQuorum:
-		return fmt.Sprintf("%s was without quorum for a time %s.", m.Node.Name, span)
+		return fmt.Sprintf("%s lost quorum at least once %s.", m.Node.Name, span)
 	case worst.TokenLosses > 0:
-		return fmt.Sprintf("Corosync lost the token %s %s.", evidence.Times(worst.TokenLosses), span)
+		return fmt.Sprintf("The token timed out %s %s.", evidence.Times(worst.TokenLosses), span)
 	case !worst.Measured:
 		return "The history has no data yet."
 	case !m.Clustered:
-		return fmt.Sprintf("The longest time without an answer %s was %s.", span, format.Time(worst.Gap.Duration()))
+		return fmt.Sprintf("The longest time without a reply %s was %s.", span, format.Time(worst.Gap.Duration()))
 	}
-	return fmt.Sprintf("The lowest margin %s was %s.", span, worst.Margin())
+	return fmt.Sprintf("The lowest token margin %s was %s of the timeout.", span, worst.Margin())
 }
 
 // Lead counts the incidents, and names the hours that are bad day after day.
@@ -76,7 +76,7 @@ func MissingText(missing checker.Seconds) string {
 	if missing == 0 {
 		return ""
 	}
-	return fmt.Sprintf("The history has no data for %s, when the node was off or its agent did not measure.", format.Rough(missing.Duration()))
+	return fmt.Sprintf("The history has no data for %s, when the node was off or its agent was not measuring.", format.Rough(missing.Duration()))
 }
 
 // habit describes the hours of the day in which the gaps are high again and again. It is empty if there are none.
@@ -133,10 +133,10 @@ func (m *Month) describeHabit(first, hours, days int) string {
 		}
 	}
 
-	text := fmt.Sprintf("The margin was low between %02d:00 and %02d:00 on %d days, last on %s.",
+	text := fmt.Sprintf("The token margin was low between %02d:00 and %02d:00 on %d days, most recently on %s.",
 		first, (first+hours)%24, days, last.Format("2 January"))
 	if backups > 0 {
-		text += fmt.Sprintf(" It was low during %s of this node.", format.Count(backups, "backup"))
+		text += fmt.Sprintf(" It was low during %s on this node.", format.Count(backups, "backup"))
 	}
 	return text
 }
@@ -215,7 +215,7 @@ func (x *Comparison) Rows(clustered bool) (rows []Row) {
 		rows = append(rows, Row{name, strconv.Itoa(before), strconv.Itoa(after), trend(float64(before), float64(after), 1)})
 	}
 
-	gap := "Longest time without an answer"
+	gap := "Longest time without a reply"
 	if clustered {
 		gap = "Longest wait for the token"
 		margin("Lowest margin", b.Share, a.Share)
@@ -228,7 +228,7 @@ func (x *Comparison) Rows(clustered bool) (rows []Row) {
 		if b.Migrations.Measured && a.Migrations.Measured {
 			margin("Lowest margin during migrations", b.Migrations.Share, a.Migrations.Share)
 		}
-		count("Token losses", b.TokenLosses, a.TokenLosses)
+		count("Token timeouts", b.TokenLosses, a.TokenLosses)
 	}
 
 	before, after := b.Gap.Duration(), a.Gap.Duration()
@@ -236,7 +236,7 @@ func (x *Comparison) Rows(clustered bool) (rows []Row) {
 
 	if b.Sent > 0 && a.Sent > 0 {
 		before, after := float64(b.Lost)/float64(b.Sent), float64(a.Lost)/float64(a.Sent)
-		rows = append(rows, Row{"Probes lost", format.Percent(before), format.Percent(after), trend(before, after, 0.0005)})
+		rows = append(rows, Row{"Packet loss", format.Percent(before), format.Percent(after), trend(before, after, 0.0005)})
 	}
 	count("Incidents", b.Incidents, a.Incidents)
 	return rows
@@ -251,7 +251,7 @@ func (x *Comparison) Verdict(clustered bool) string {
 	case length < day:
 		return "The periods are too short for a verdict: less than a day may miss a nightly job."
 	case 10*min(x.Before.Covered, x.After.Covered) < 9*x.Length:
-		return "Too much of the periods was not measured for a verdict."
+		return "The periods have too many gaps in the measurements for a verdict."
 	}
 
 	rows := x.Rows(clustered)
@@ -282,7 +282,7 @@ func (x *Comparison) Scope() string {
 		sentences = append(sentences, fmt.Sprintf("These periods contain %s.", format.Count(x.Others, "other change")))
 	}
 	if slices.ContainsFunc(x.Changes, func(c Change) bool { return c.Unseen }) {
-		sentences = append(sentences, "corosync.conf changed earlier, while the agent did not run.")
+		sentences = append(sentences, "corosync.conf changed earlier, while the agent was not running.")
 	}
 	return strings.Join(sentences, " ")
 }

@@ -23,9 +23,9 @@ func (m *Month) LastWeek() string {
 
 	if all, most, worst := m.tokenLosses(since); all > 0 {
 		if all == most {
-			return fmt.Sprintf("Corosync lost the token %s %s, %s", evidence.Times(all), span, periodText(worst, time.Hour))
+			return fmt.Sprintf("The token timed out %s %s, %s", evidence.Times(all), span, periodText(worst, time.Hour))
 		}
-		return fmt.Sprintf("Corosync lost the token %s %s, most often %s", evidence.Times(all), span, periodText(worst, time.Hour))
+		return fmt.Sprintf("The token timed out %s %s, most often %s", evidence.Times(all), span, periodText(worst, time.Hour))
 	}
 
 	var faults []Entry
@@ -41,7 +41,7 @@ func (m *Month) LastWeek() string {
 
 	last := faults[len(faults)-1]
 
-	return fmt.Sprintf("the network had %s %s, last on %s. %s", format.Count(len(faults), "incident"), span,
+	return fmt.Sprintf("the network had %s %s, most recently on %s. %s", format.Count(len(faults), "incident"), span,
 		last.Since.In(m.Made.Location()).Format("2 January at 15:04"), last.Title)
 }
 

@@ -330,7 +330,7 @@ func (r *Recorder) trim(now time.Time) {
 		first, next := t.Span()
 		from = min(first+int(trimStep/t.Slot), next)
 		t.Forget(from)
-		r.addMark(trace.Mark{At: t.At(from), Kind: trace.KindTruncated, Text: "the record is full: older data was dropped"})
+		r.addMark(trace.Mark{At: t.At(from), Kind: trace.KindTruncated, Text: "the recording is full: older data was dropped"})
 	}
 
 	if n := len(t.Marks) - maxMarks; n > 0 {

@@ -62,7 +62,7 @@ func (v glanceView) CallResult() string {
 	case c.NoQuorum:
 		return "No quorum"
 	case c.TokenLosses > 0:
-		return "Token lost"
+		return "Token timeout"
 	default:
 		return c.Margin() + " of the token timeout left"
 	}

@@ -14,7 +14,7 @@ import (
 
 // Month draws a month with its lines. root leads to the front page of the agent; a file has none.
 func (p PastPages) Month(m *month.Month, lines month.Lines, root string) (PastPage, error) {
-	return p.draw("month", "The month", monthView{Month: m, Lines: lines, Root: root})
+	return p.draw("month", "30-day report", monthView{Month: m, Lines: lines, Root: root})
 }
 
 // monthView is the data of the template.
@@ -160,9 +160,9 @@ func describe(w month.Worst, clustered bool) string {
 	case !w.Measured:
 		return "no data"
 	case w.TokenLosses > 0:
-		text = format.Count(w.TokenLosses, "lost token")
+		text = format.Count(w.TokenLosses, "token timeout")
 	case clustered:
-		text = "margin " + w.Margin() + ", " + text + " without the token"
+		text = "margin " + w.Margin() + ", longest wait for the token " + text
 	}
 
 	if w.NoQuorum {
@@ -219,7 +219,7 @@ func (monthView) Anchor(x month.Comparison) string {
 
 // Heading returns the heading of a comparison.
 func (v monthView) Heading(x month.Comparison) string {
-	return sign(x.Config()) + " Before and after the change of " + x.Changes[0].At.In(v.Made.Location()).Format("2 January, 15:04")
+	return sign(x.Config()) + " Before and after the change on " + x.Changes[0].At.In(v.Made.Location()).Format("2 January, 15:04")
 }
 
 // Comparisons returns the changes, newest first.

@@ -68,12 +68,12 @@ type status struct {
 // Status returns the state of the incident.
 func (v sheetView) Status() status {
 	if v.Incident.Period.Lasts {
-		return status{view.Warning, "It has not ended at " + v.Made.UTC().Format(time.TimeOnly) + "."}
+		return status{view.Warning, "Still ongoing at " + v.Made.UTC().Format(time.TimeOnly) + "."}
 	}
 	if v.Incident.Ended.IsZero() {
-		return status{view.Incident(v.Incident).Mark, "It is open at " + v.Made.UTC().Format(time.TimeOnly) + "."}
+		return status{view.Incident(v.Incident).Mark, "Still open at " + v.Made.UTC().Format(time.TimeOnly) + "."}
 	}
-	return status{view.Fine, "It is over."}
+	return status{view.Fine, "Ended."}
 }
 
 // Zone relates UTC to the node's time, which the lists and messages have. It is empty if that is UTC.
@@ -201,7 +201,7 @@ func (v sheetView) AllStops() []stopRow {
 			Length: evidence.Length(s.Length()), Direction: s.Words("A", "B"),
 		}
 		if s.Continues {
-			row.To = "not ended"
+			row.To = "ongoing"
 		}
 		if s.Continues || s.AtLeast {
 			row.Length = "≥ " + row.Length

@@ -118,7 +118,7 @@ func (p plot) leastSent() int { return max(p.binsPerBar*int(p.pair.Step/p.pair.S
 func (p plot) losses(w *evidence.Way, title string, top float64) lane {
 	l := lane{
 		Title: title, Top: format.Percent(top), Height: 44,
-		Note: "in each " + format.Whole(time.Duration(p.binsPerBar)*p.pair.Step.Duration()),
+		Note: "per " + format.Whole(time.Duration(p.binsPerBar)*p.pair.Step.Duration()),
 	}
 	if most := p.mostLost(w); top == 1 && most > 0 && !p.pair.Coarse {
 		l.Note += "; up to " + format.Percent(most) + " outside of outages"
@@ -163,7 +163,7 @@ func (p plot) trips() lane {
 	}
 	top := time.Duration(roundUp(float64(slowest) * 1.05))
 
-	l := lane{Title: "Round trip", Note: "mean", Top: format.Round(top), Height: 28}
+	l := lane{Title: "Latency (round-trip time)", Note: "mean", Top: format.Round(top), Height: 28}
 	if p.pair.Coarse {
 		l.Note = "median"
 	}

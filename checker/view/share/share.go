@@ -109,7 +109,7 @@ func (e *DecodeError) Error() string { return e.Place + ": " + e.Reason }
 func (e *DecodeError) Hints() []string { return []string{e.Hint} }
 
 const (
-	hintSize    = "make the report for fewer hosts"
+	hintSize    = "create the report for fewer hosts"
 	hintVersion = "the file must come from 'quorumwatch report --json' of the same or an older version"
 )
 

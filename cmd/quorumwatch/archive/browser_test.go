@@ -223,7 +223,7 @@ func TestBrowser(t *testing.T) {
 		b.Open(t, month)
 		b.Click(t, `nav a[href$="month"]`)
 		b.Click(t, `.month-days a[href*="incident"]`)
-		b.Await(t, `document.querySelector("h1").textContent.endsWith("stopped for 5 s.")`)
+		b.Await(t, `document.querySelector("h1").textContent.endsWith("was down for 5 s.")`)
 
 		b.Click(t, ".proof-rest a")
 		b.Await(t, `location.search.includes("peer=") && document.querySelector(".proof-cost").checkVisibility()`)

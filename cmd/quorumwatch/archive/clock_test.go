@@ -66,8 +66,8 @@ func TestClockSetBack(t *testing.T) {
 				if len(all.Open) != open || len(all.Past) != past || len(files) != 3 {
 					t.Fatalf("%s: %d open, %d past and %d files, want %d, %d and 3", when, len(all.Open), len(all.Past), len(files), open, past)
 				}
-				wantIn(t, w.get(http.StatusOK, view.IncidentLink("3,4", begin)), "stopped for 20 s.")
-				wantIn(t, w.get(http.StatusOK, view.IncidentLink("3,4", second)), "stopped for 30 s.")
+				wantIn(t, w.get(http.StatusOK, view.IncidentLink("3,4", begin)), "was down for 20 s.")
+				wantIn(t, w.get(http.StatusOK, view.IncidentLink("3,4", second)), "was down for 30 s.")
 			}
 
 			for _, next := range []func(*world){restart, func(w *world) { w.restartAt(w.now, w.now) }, restart} {
@@ -85,7 +85,7 @@ func TestClockSetBack(t *testing.T) {
 			w.pass(time.Minute)
 
 			want("with the right time", 0, 3)
-			wantIn(t, w.get(http.StatusOK, view.IncidentLink("3,4", w.ended[0].Since)), "stopped 2 times, for 15 s in all.")
+			wantIn(t, w.get(http.StatusOK, view.IncidentLink("3,4", w.ended[0].Since)), "was down 2 times, for 15 s in total.")
 			w.get(http.StatusOK, view.IncidentLink("3,4", w.ended[2].Since))
 		})
 	}

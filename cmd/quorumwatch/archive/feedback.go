@@ -60,7 +60,7 @@ func (r *run) loadLog() {
 	var stored feedback.Log
 	if err := r.State.Load(logFile, logFormat, &stored); err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			r.Log.Warn().Err(err).Msg("the log of earlier messages is lost")
+			r.Log.Warn().Err(err).Msg("the log of earlier notifications is lost")
 		}
 		return
 	}

@@ -42,26 +42,26 @@ func TestReportHasOnlyItsLink(t *testing.T) {
 		{"the hosts are down", func(w *world) {
 			w.fenceSiteB(&w.open[0])
 			w.cut(45 * time.Second)
-		}, "stopped for 10 s."},
+		}, "was down for 10 s."},
 		{"the outage of another incident has the fence", func(w *world) {
 			w.fenceSiteB(w.begin("3,4@1"))
 			w.cut(45 * time.Second)
-		}, "stopped for 10 s."},
+		}, "was down for 10 s."},
 		{"another site is cut off", func(w *world) {
 			w.begin("1,2").Place.Side = []uint32{1, 2}
 			w.cut(20 * time.Second)
-		}, "stopped for 10 s."},
+		}, "was down for 10 s."},
 		{"the link fails again after the hosts are back", func(w *world) {
 			w.fenceSiteB(&w.open[0])
 			w.cut(45 * time.Second)
 			w.pass(time.Minute)
 			w.cut(5 * time.Second)
-		}, "stopped 2 times, for 15 s in all."},
+		}, "was down 2 times, for 15 s in total."},
 		{"the link is down when the hosts are fenced", func(w *world) {
 			w.cut(90 * time.Second)
 			w.pass(time.Minute)
 			w.fenceSiteB(&w.open[0])
-		}, "stopped 2 times, for at least 70 s in all."},
+		}, "was down 2 times, for at least 70 s in total."},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			w := newWorld(t, t.TempDir(), begin)
@@ -87,18 +87,18 @@ func TestKeyOfAlertFindsItsFault(t *testing.T) {
 	stall.Cause, stall.Place.Host, stall.Former = incident.Stall, true, []string{"3,4@0"}
 	w.pass(30 * time.Second)
 
-	wantIn(t, w.headlineOf("3,4@0"), "stopped for 10 s.")
+	wantIn(t, w.headlineOf("3,4@0"), "was down for 10 s.")
 }
 
 // TestNoDenialOfDamage checks what the page of an incident without costs of its own says about the cluster.
 func TestNoDenialOfDamage(t *testing.T) {
-	const denial = "no lost token"
+	const denial = "no token timeout"
 
 	for want, change := range map[string]func(i *checker.Incident){
-		denial:                   func(*checker.Incident) {},
-		"a part of incident 3@0": func(i *checker.Incident) { i.PartOf = "3@0" },
-		"What it cost":           func(i *checker.Incident) { i.Worst = checker.Critical },
-		"may have missed damage": func(i *checker.Incident) {
+		denial:                 func(*checker.Incident) {},
+		"part of incident 3@0": func(i *checker.Incident) { i.PartOf = "3@0" },
+		"Impact on":            func(i *checker.Incident) { i.Worst = checker.Critical },
+		"may have missed some of the impact": func(i *checker.Incident) {
 			i.Unmeasured = append(i.Unmeasured, policy.Span{From: i.Since, To: i.Since.Add(time.Minute)})
 		},
 	} {

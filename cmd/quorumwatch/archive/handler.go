@@ -166,7 +166,7 @@ func (h *handler) encode(header http.Header, x result, format string) ([]byte, e
 		return json.Marshal(x.value)
 	}
 	if format != "html" || x.draw == nil {
-		return nil, refuse(http.StatusBadRequest, "use json, or html for a sheet or a month", "invalid format %q", format)
+		return nil, refuse(http.StatusBadRequest, "use json, or html for a provider report or the 30-day report", "invalid format %q", format)
 	}
 
 	content, err := x.draw()

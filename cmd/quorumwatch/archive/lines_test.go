@@ -67,11 +67,11 @@ func TestWorstLine(t *testing.T) {
 	date := func(n int) string { return night(n).Format("2 January") }
 
 	wantIn(t, page,
-		"The worst line is link 0 to site b: it lost 2.4 % of its packets at worst, on "+date(25)+" between 02:00 and 03:00.",
-		"<h3>Link 0 to a2 (a1 to a2)</h3><p>It lost 0.30 % of its packets at worst, on "+date(14)+" between 02:00 and 03:00",
+		"The worst link is link 0 to site b: it lost up to 2.4 % of its packets on "+date(25)+" between 02:00 and 03:00.",
+		"<h3>Link 0 to a2 (a1 to a2)</h3><p>It lost up to 0.30 % of its packets on "+date(14)+" between 02:00 and 03:00",
 		"Loss: up to 2.4 %", "Loss: up to 0.30 %, and 100 % for 25 s",
-		"carried nothing for 25 s on "+date(20)+" at 02:00",
-		"took 400 ms for a round trip on "+date(8)+" between 02:00 and 03:00",
+		"was down for 25 s on "+date(20)+" at 02:00",
+		"had a latency of 400 ms on "+date(8)+" between 02:00 and 03:00",
 	)
 
 	var heights []string
@@ -96,13 +96,13 @@ func TestLastWeek(t *testing.T) {
 		w.start()
 	}
 
-	want := "Corosync lost the token 2 times in the last 7 days, on " + night(25).Format("2 January") + " between 02:00 and 03:00"
+	want := "The token timed out 2 times in the last 7 days, on " + night(25).Format("2 January") + " between 02:00 and 03:00"
 	if got := lastWeek(); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 
 	moveTo(night(22))
-	wantIn(t, lastWeek(), "the network had 1 incident in the last 7 days, last on "+night(20).Format("2 January at 15:04"))
+	wantIn(t, lastWeek(), "the network had 1 incident in the last 7 days, most recently on "+night(20).Format("2 January at 15:04"))
 
 	moveTo(night(33))
 	if got := lastWeek(); got != "" {

@@ -44,7 +44,7 @@ func TestMergedIncidentKeepsEvidence(t *testing.T) {
 			for range 2 {
 				w.pass(15 * time.Second)
 				page := w.get(http.StatusOK, view.IncidentLink(old.Key, old.Since))
-				wantIn(t, page, "stopped for 10 s.", "It is over.")
+				wantIn(t, page, "was down for 10 s.", "Ended.")
 				if test.incidents > 1 {
 					wantIn(t, page, "continues as incident 3,4")
 				}

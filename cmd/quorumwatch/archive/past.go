@@ -252,7 +252,7 @@ func (r *run) write(report *checker.Report, end bool) {
 	}
 
 	if err != nil && r.failed.IsZero() {
-		r.Log.Error().Err(err).Msg("the pages about the past cannot be saved; a restart would lose their newest part")
+		r.Log.Error().Err(err).Msg("the incident history cannot be saved; a restart would lose its newest part")
 	}
 	r.failed = time.Time{}
 	if err != nil {

@@ -51,9 +51,9 @@ func TestKeyRepeats(t *testing.T) {
 	second := w.downtime("3,4", 20*time.Second)
 
 	for range 2 {
-		wantIn(t, w.get(http.StatusOK, first), "stopped for 10 s.", "14:01:10.00", "14:01:20.00", "It is over.")
+		wantIn(t, w.get(http.StatusOK, first), "was down for 10 s.", "14:01:10.00", "14:01:20.00", "Ended.")
 		for _, path := range []string{second, "incident/3,4", "incident/last"} {
-			wantIn(t, w.get(http.StatusOK, path), "stopped for 20 s.")
+			wantIn(t, w.get(http.StatusOK, path), "was down for 20 s.")
 		}
 
 		w.ended = nil
@@ -75,7 +75,7 @@ func TestRestartInIncident(t *testing.T) {
 	w.cut(5 * time.Second)
 	w.pass(time.Minute)
 
-	wantIn(t, w.get(http.StatusOK, "incident/3,4"), "stopped 2 times, for 15 s in all.", "were not measured", "It is open")
+	wantIn(t, w.get(http.StatusOK, "incident/3,4"), "was down 2 times, for 15 s in total.", "were not measured", "Still open")
 }
 
 // TestKeyChanges: an incident adopts the key of other nodes and takes another incident in. All old links still work.
@@ -96,7 +96,7 @@ func TestKeyChanges(t *testing.T) {
 	w.restart()
 
 	for _, link := range links {
-		wantIn(t, w.get(http.StatusOK, link), "stopped for 40 s.", "Timeline of incident 3,4")
+		wantIn(t, w.get(http.StatusOK, link), "was down for 40 s.", "Timeline of incident 3,4")
 	}
 	wantIn(t, w.get(http.StatusOK, links[0]), `href="../style.css"`, `href="../api/v1/sheet?`)
 	wantIn(t, w.get(http.StatusOK, links[2]), `href="../../style.css"`, `href="../../api/v1/sheet?`)
@@ -168,7 +168,7 @@ func TestProviderFile(t *testing.T) {
 
 	file := w.get(http.StatusOK, "api/v1/sheet?incident=last&format=html")
 	own := w.report.Load().Paths[1]
-	wantIn(t, file, fmt.Sprintf("The path from %s to %s stopped for 10 s.", own.Local, own.Remote))
+	wantIn(t, file, fmt.Sprintf("The path from %s to %s was down for 10 s.", own.Local, own.Remote))
 	for _, secret := range []string{"payroll", "<script", "href=", "src="} {
 		if strings.Contains(file, secret) {
 			t.Errorf("the file for a provider contains %q", secret)
@@ -195,7 +195,7 @@ func TestStall(t *testing.T) {
 func TestPeriod(t *testing.T) {
 	w := newWorld(t, t.TempDir(), begin)
 	w.downtime("3,4", 10*time.Second)
-	wantIn(t, w.get(http.StatusOK, view.SheetLink("b2", "a2")), "stopped for 10 s.", "Only a2 and b2 trace this route")
+	wantIn(t, w.get(http.StatusOK, view.SheetLink("b2", "a2")), "was down for 10 s.", "Only a2 and b2 trace this route")
 	wantIn(t, w.get(http.StatusOK, "sheet?peer=b1&since=20s"), "lost no packets.")
 
 	w.stop()
@@ -271,8 +271,8 @@ func TestUnusableFiles(t *testing.T) {
 
 	w.start()
 	w.pass(10 * time.Second)
-	wantIn(t, w.get(http.StatusOK, link), "stopped for 10 s.")
-	wantIn(t, w.get(http.StatusOK, "incident/2"), "no record of packets")
+	wantIn(t, w.get(http.StatusOK, link), "was down for 10 s.")
+	wantIn(t, w.get(http.StatusOK, "incident/2"), "no packet recording")
 
 	for name, text := range bad {
 		if kept, err := os.ReadFile(filepath.Join(dir, name+".old")); string(kept) != text {
@@ -291,7 +291,7 @@ func TestFailedWrite(t *testing.T) {
 
 	w := newWorld(t, dir, begin)
 	link := w.downtime("3,4", 10*time.Second)
-	wantIn(t, w.get(http.StatusOK, link), "stopped for 10 s.")
+	wantIn(t, w.get(http.StatusOK, link), "was down for 10 s.")
 	if len(w.state.Status().Failed) == 0 {
 		t.Error("no failure is reported")
 	}
@@ -305,7 +305,7 @@ func TestFailedWrite(t *testing.T) {
 	}
 
 	w.restart()
-	wantIn(t, w.get(http.StatusOK, link), "stopped for 10 s.")
+	wantIn(t, w.get(http.StatusOK, link), "was down for 10 s.")
 }
 
 var create = flag.Bool("create", false, "create testdata for a new format")
@@ -333,7 +333,7 @@ func TestFormat1(t *testing.T) {
 	}
 
 	w := newWorld(t, dir, begin.Add(time.Hour))
-	wantIn(t, w.get(http.StatusOK, "incident/3,4"), "stopped for 10 s.", "14:01:10.00", "<td>200</td>", "198.51.100.1<", "1 new router")
+	wantIn(t, w.get(http.StatusOK, "incident/3,4"), "was down for 10 s.", "14:01:10.00", "<td>200</td>", "198.51.100.1<", "1 new router")
 	wantIn(t, w.get(http.StatusOK, "month"), "<code>totem.token</code> 3000 → <b>5000</b>", "The line between sites a and b is down")
 	if jobs := ask[month.Month](w, "month").Jobs; len(jobs) != 1 || len(w.state.Status().Aside) > 0 {
 		t.Errorf("jobs %v, set aside %v", jobs, w.state.Status().Aside)
@@ -360,7 +360,7 @@ func TestDowntimeIsAllPackets(t *testing.T) {
 	w.pass(time.Minute)
 
 	file := w.get(http.StatusOK, "api/v1/sheet?incident=last&format=html")
-	wantIn(t, file, "<small>100 %</small>", "100 % lost in 1 outage of 10 s")
+	wantIn(t, file, "<small>100 %</small>", "100 % packet loss in 1 outage of 10 s")
 	for _, wrong := range []string{"<small>1.0 %</small>", "0 % lost out"} {
 		if strings.Contains(file, wrong) {
 			t.Errorf("the sheet of an outage contains %q", wrong)

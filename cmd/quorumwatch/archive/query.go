@@ -189,7 +189,7 @@ func (v snapshot) fillIncident(s *evidence.Report, q url.Values, choice evidence
 	all := v.incidents()
 	s.LimitToFault(slices.Concat(all.Open, all.Past))
 	if !s.Show(choice) {
-		return refuse(http.StatusNotFound, "leave out the peer and the link, or ask for a period instead of the incident",
+		return refuse(http.StatusNotFound, "omit the peer and the link, or ask for a period instead of the incident",
 			"incident %s has no record of that path", s.Incident.Key)
 	}
 	return nil
