@@ -194,7 +194,7 @@ func newDownCommand() *cobra.Command {
 func newCleanCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "clean",
-		Short: "Remove the remains of crashed labs",
+		Short: "Remove the leftovers of crashed labs",
 		Args:  arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cleaned, err := lab.Clean(dirOf(cmd))

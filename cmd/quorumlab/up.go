@@ -115,7 +115,7 @@ func cleanCrashed(w io.Writer, dir, name string) error {
 	}
 	cleaned, err := lab.Clean(dir)
 	for _, c := range cleaned {
-		fmt.Fprintf(w, "removed the remains of the crashed lab %s\n", c)
+		fmt.Fprintf(w, "removed the leftovers of the crashed lab %s\n", c)
 	}
 	return err
 }

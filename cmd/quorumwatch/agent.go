@@ -36,14 +36,14 @@ func newAgentCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "agent",
 		Short: "Monitor the cluster from this node; run it on every node",
-		Long: `agent runs beside Corosync on every node of the cluster. It probes all peers over all links, follows
-the running Corosync, evaluates both many times a second, and serves the report over HTTP.
+		Long: `agent runs beside Corosync on every node of the cluster. It probes all peers over all links, reads the
+state of Corosync, evaluates both many times a second, and serves the result over HTTP.
 
 On a Proxmox VE node it needs no configuration. It never changes anything on the node or in the
 cluster.
 
-SIGHUP reloads the configuration and corosync.conf. The agent itself notices changes to
-corosync.conf, and to the shared settings in /etc/pve/priv/quorumwatch.yaml.`,
+SIGHUP reloads the configuration and corosync.conf. The agent detects changes to corosync.conf, and
+to the shared settings in /etc/pve/priv/quorumwatch.yaml, without a signal.`,
 		Example: `  quorumwatch agent
   quorumwatch agent --web-listen 127.0.0.1:9412 --probe-interval 20ms
   curl http://127.0.0.1:8412/report.txt`,
@@ -115,7 +115,7 @@ func isService(c config.Config, environ []string) bool {
 
 // logConfinement logs the error of host.Confine. A kernel without Landlock is the normal case, and gets no warning.
 func logConfinement(log zerolog.Logger, err error) {
-	const text = "the kernel does not keep the agent from writing to /etc/pve; the agent writes nothing there"
+	const text = "the kernel does not enforce read-only access to /etc/pve; the agent never writes there"
 
 	switch {
 	case errors.Is(err, host.ErrNoLandlock):

@@ -134,7 +134,7 @@ func (r *reloader) announce(before loaded) {
 	}
 
 	if flaws := errors.Join(r.inForce.Flaws...); flaws != nil {
-		log.Warn().Err(flaws).Msg("a template fails for some messages")
+		log.Warn().Err(flaws).Msg("a template fails for some notifications")
 	}
 
 	if !slices.Equal(r.inForce.Overrides, before.Overrides) {

@@ -28,23 +28,27 @@ import (
 )
 
 func newAlertsCommand(p *process) *cobra.Command {
-	return parent("alerts", "Test the receivers of messages", newAlertsTestCommand(p))
+	return parent("alerts", "Test the notification receivers", newAlertsTestCommand(p))
 }
 
 func newAlertsTestCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [name]",
-		Short: "Send a test message to all receivers, or to one",
-		Long: `test sends a test message to every configured receiver, to Proxmox VE's own notifications on one of
-its nodes, and to the dead man's switch; or only to the one with the given name. Its severity is
-critical, so it has the same effect as a real one.
+		Short: "Send a test notification to all receivers, or to one",
+		Long: `test sends a test notification to every configured receiver, to the notification system of Proxmox VE
+(on a Proxmox VE node), and to the dead man's switch. With a name, it tests only that receiver. The
+severity is critical, so the test has the same effect as a real alert.
 
-Each result is one of three. "accepted": the service has confirmed it. "handed over": it is in a
-queue, such as the node's mail queue, and its delivery is unknown. "failed", with the reason.
-An alert that the test opens in PagerDuty is resolved again. Run as root, the test also tells this
-node's agent its results: a success clears the warning of 'status' about a failed message.
+There are three possible results:
+  accepted     The service confirmed the notification.
+  handed over  It is in a queue, such as the node's mail queue, and its delivery is unknown.
+  failed       It was not delivered. The reason is shown.
 
-The exit status is 0 unless a receiver or one of its recipients failed. Check that the message
+An alert that the test opens in PagerDuty is resolved automatically. When run as root, the test also
+reports its results to this node's agent: a success clears the warning in 'status' about a failed
+notification.
+
+The exit status is 0 unless a receiver or one of its recipients failed. Check that the notification
 arrives: a pager may delay it, and mail may end up in a spam folder.`,
 		Example: `  quorumwatch alerts test
   quorumwatch alerts test ntfy`,
@@ -228,7 +232,7 @@ func resolveTest(ctx context.Context, open []alerts.Notifier, note alerts.Notifi
 	var first error
 	for _, n := range open {
 		if _, err := n.Notify(context.WithoutCancel(ctx), note); err != nil && first == nil {
-			first = &hinted{fmt.Errorf("%s: the test's alert is still open: %w", n, err), "resolve it there"}
+			first = &hinted{fmt.Errorf("%s: the test alert is still open: %w", n, err), "resolve it there"}
 		}
 	}
 	return first

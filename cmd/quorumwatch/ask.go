@@ -30,7 +30,7 @@ type question struct {
 
 const exitStatuses = `Exit status:
   0  good
-  1  something should be changed, and the answer lists it
+  1  something should be changed, as listed in the output
   2  bad: Corosync refuses the file, or a weak point remains with all settings that were tested
   3  no answer: an invalid command line, an invalid file or not enough data`
 
@@ -104,19 +104,19 @@ func (q *question) unanswered(err error) error {
 	}
 	switch {
 	case errors.Is(err, whatif.ErrOtherPaths):
-		err = &hinted{err, "use --corosync-config with the corosync.conf that was in force"}
+		err = &hinted{err, "use --corosync-config with the corosync.conf that was in use at the time"}
 	case errors.Is(err, whatif.ErrOtherNodes):
-		err = &hinted{err, "if this is the corosync.conf of another cluster, use --corosync-config with the right one; if nodes have joined, use a newer record"}
+		err = &hinted{err, "if this is the corosync.conf of another cluster, use --corosync-config with the right one; if nodes have joined, use a newer recording"}
 	}
 	return noAnswer{err}
 }
 
 // modelling is the progress of a command that runs the model.
-const modelling = "running the model of Corosync"
+const modelling = "simulating Corosync"
 
 // download returns the whole record of an agent, and shows progress.
 func (p *process) download(ctx context.Context, agent *agentapi.Agent) (*trace.Trace, error) {
-	defer p.startProgress("downloading the record of " + agent.String()).end()
+	defer p.startProgress("downloading the recording of " + agent.String()).end()
 
 	return agent.Trace(ctx, 0)
 }

@@ -107,7 +107,7 @@ clusters: [{name: atlas, agents: [%q, %q], token: %q}]`, ca, secret, refusing, n
 		{"config show --config $CONFIG", 0, "agent.password"},
 
 		{"status --agent $NODE --agent-token $TOKEN", 2, "--agent-fingerprints " + fingerprint},
-		{"status --agent $NODE --agent-fingerprints " + strings.Repeat("00", 32), 2, "another fingerprint"},
+		{"status --agent $NODE --agent-fingerprints " + strings.Repeat("00", 32), 2, "a different fingerprint"},
 		{"status --agent $NODE --agent-ca-file $KEY", 2, "no certificate in PEM format"},
 		{"status --agent $NODE --agent-ca-file $CA", 2, "hint: use --agent-token"},
 		{"status --agent http://$NODE", 2, "the server uses TLS"},

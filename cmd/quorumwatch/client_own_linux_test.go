@@ -59,7 +59,7 @@ func TestStrangerOnThePort(t *testing.T) {
 		{"status"}, {"status", "--nagios"}, {"status", "--line", patient}, {"incidents"}, {"preflight", "stop", "a1"},
 	} {
 		status, out, errs := runCommand(t, append(args, "--config="+file)...)
-		if status == 0 || !strings.Contains(out+errs, "in the place of the agent") {
+		if status == 0 || !strings.Contains(out+errs, "instead of the agent") {
 			t.Errorf("%v: status %d\n%s%s", args, status, out, errs)
 		}
 	}

@@ -23,15 +23,15 @@ func newConfigCheckCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [file]",
 		Short: "Check quorumwatch's own configuration (lint checks a corosync.conf)",
-		Long: `check reads the configuration like the agent: flags, environment, file, defaults. It prints every
-error with its location and a hint, and exits with status 1. If there is none, it prints the name of
-the file, and exits with status 0. Without a file, it also checks the settings that the nodes of
-Proxmox VE share in /etc/pve/priv/quorumwatch.yaml. It renders each kind of message with the
-template of a webhook.
+		Long: `check reads the configuration as the agent does: flags, environment, file, defaults. It prints every
+error with its location and a hint, and exits with status 1. If there is no error, it prints the name
+of the file, and exits with status 0. Without a file argument, it also checks the settings that the
+Proxmox VE nodes share in /etc/pve/priv/quorumwatch.yaml. It tests each webhook template with every
+kind of notification.
 
-A listener that the agent would refuse on this host is an error too. For one that stands for all
-addresses, such as :8412, it is a warning, because the agent still serves loopback. So is an address
-on the network for which web.config_file has no TLS or no login.`,
+A listen address that the agent would refuse on this host is also an error. A wildcard address such
+as :8412 only causes a warning, because the agent still serves loopback. A network address for which
+web.config_file has no TLS or no login also causes a warning.`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			from := fromProxmox
@@ -93,7 +93,7 @@ func (p *process) checkShared(c loaded, wanted bool) error {
 		fmt.Fprintf(p.out, "%s: valid\n", config.SharedPath)
 	case wanted:
 		return &hinted{fmt.Errorf("%s does not exist, or this node does not use it", config.SharedPath),
-			"it needs root and Proxmox VE, and proxmox.files must not be never"}
+			"it needs root and Proxmox VE, and proxmox.files must not be set to 'never'"}
 	case c.shared.Misplaced && c.File != config.MisplacedShared:
 		fmt.Fprintf(p.out, "note: the shared settings belong in %s, not in %s, which the user www-data can read\n",
 			config.SharedPath, config.MisplacedShared)

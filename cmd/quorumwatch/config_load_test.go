@@ -71,12 +71,12 @@ func TestCheckTemplates(t *testing.T) {
 		`{{if and (eq .severity "critical") (not .clear)}}urgent{{end}} {{.page}} {{.result}}`: "",
 		`{{with .outcome}}{{index .keeps 0}}{{end}} {{range .findings}}{{.title}}{{end}}`:      "",
 		`{{if eq .severity "warning"}}{{.titel}}{{end}}`:                                       "a warning",
-		`{{if eq .severity "critical"}}{{.outcome.text}}{{end}}`:                               "a critical message",
-		`{{with .outcome}}{{.looses}}{{end}}`:                                                  "the message about a cut",
-		`{{if .result}}{{.titel}}{{end}}`:                                                      "the result of a cut",
+		`{{if eq .severity "critical"}}{{.outcome.text}}{{end}}`:                               "a critical notification",
+		`{{with .outcome}}{{.looses}}{{end}}`:                                                  "the notification about a network partition",
+		`{{if .result}}{{.titel}}{{end}}`:                                                      "the result of a network partition",
 		`{{if .clear}}{{index .findings 0}}{{end}}`:                                            "the all-clear",
 		`{{if eq .reason "repeat"}}{{.titel}}{{end}}`:                                          "a reminder",
-		`{{if eq .status "resolved"}}{{.lasted}}{{end}}`:                                       "the closing message",
+		`{{if eq .status "resolved"}}{{.lasted}}{{end}}`:                                       "the closing notification",
 	} {
 		file := writeTemp(t, "own.yaml", "alerts: {receivers: [{type: webhook, url: 'http://a/', template_file: '"+writeTemp(t, "t", template)+"'}]}")
 

@@ -22,7 +22,7 @@ func proxmoxLogin() server.Login {
 // one that stands for all addresses, since the agent serves a part of them, for one without TLS or a login, and
 // for what only root can examine.
 func checkListeners(web config.Web, login server.Login) (warnings []string, err error) {
-	const hint = "the network needs TLS and a login: set web.config_file, or run the agent on a node of Proxmox VE"
+	const hint = "serving on a network address requires TLS and a login: set web.config_file, or run the agent on a Proxmox VE node"
 	const elsewhere = "if the file is for another host, use --other-host"
 
 	unreadable := func(err error) []string {
@@ -34,7 +34,7 @@ func checkListeners(web config.Web, login server.Login) (warnings []string, err 
 		case errors.Is(err, fs.ErrPermission):
 			return unreadable(err), nil
 		case err != nil:
-			return nil, &hinted{fmt.Errorf("web.config_file: the agent does not start: %w", err), "correct that; " + elsewhere}
+			return nil, &hinted{fmt.Errorf("web.config_file: the agent would not start: %w", err), "fix the file; " + elsewhere}
 		}
 
 		protection, err := server.ReadProtection(web.ConfigFile)

@@ -21,17 +21,17 @@ func newExplainCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain [file...]",
 		Short: "Explain why nodes rebooted, using their logs",
-		Long: `explain reads the logs of nodes, and describes in a few sentences what happened to the cluster and
-why. Then it shows the events on all nodes, the log lines that prove it, what these logs cannot
-show, and what would prevent it.
+		Long: `explain reads the logs of cluster nodes, and summarizes what happened to the cluster and why. It then
+shows a timeline of all nodes, the log lines that serve as evidence, what these logs cannot show, and
+what would prevent a recurrence.
 
-Use the logs of as many nodes as possible, for the time in question and with all programs: the
-output of journalctl, syslog files, or a text that has such lines among others. They may be in any
-order, compressed, or in a directory, tar or zip. A corosync.conf adds the names of the nodes, and
-a trace (*.trace) the measurements of agents. "-" is standard input. Without files explain reads
-the journal of this node's last boots. For the task log of a migration, it says why that failed.
+Provide the complete logs of as many nodes as possible for the time in question: journalctl output,
+syslog files, or any text that contains such lines. Files may be in any order, compressed, or in a
+directory or a tar or zip archive. A corosync.conf adds the node names, and a trace (*.trace) adds
+the measurements of agents. "-" is standard input. Without files, explain reads the journal of this
+node's most recent boots. Given the task log of a migration, it explains why the migration failed.
 
-Clocks and time zones of the nodes may differ. Lines without a time zone are read as local time.`,
+The nodes' clocks and time zones may differ. Lines without a time zone are read as local time.`,
 		Example: `  quorumwatch explain                                             # the last boots of this node
   ssh pve2 journalctl --since 04:00 --until 05:00 | quorumwatch explain -
   quorumwatch explain pve1.log pve2.log.gz /etc/pve/corosync.conf

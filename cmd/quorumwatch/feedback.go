@@ -58,7 +58,7 @@ func (p *process) writeFeedback(ctx context.Context, from agentFlag, query url.V
 		fmt.Fprintln(p.err, "The agent no longer has the packets of this incident, so the file has no trace.")
 	}
 	if k := slices.IndexFunc(file.Messages, func(m feedback.Message) bool { return m.Subject == "" }); k >= 0 {
-		fmt.Fprintf(p.err, "The node with nodeid %d has sent a message. If its words were wrong, make the file there.\n", file.Messages[k].By)
+		fmt.Fprintf(p.err, "The notification was sent by the node with nodeid %d. If its text was wrong, create the file on that node.\n", file.Messages[k].By)
 	}
 	fmt.Fprintf(p.err, "Nothing was sent. Read the file, and attach it to an issue: %s\n", view.IssueURL)
 	return nil

@@ -57,9 +57,9 @@ type loginFlags struct {
 func (f *loginFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.caFile, "agent-ca-file", "", "`file` with the CA of the agent's certificate (default: the system's CAs)")
 	flags.StringSliceVar(&f.fingerprints, "agent-fingerprints", nil, "SHA-256 `fingerprints` of the agent's certificate; they replace the CA")
-	flags.StringVar(&f.token, "agent-token", "", "`place` of an API token of Proxmox VE: file:/path or env:NAME")
+	flags.StringVar(&f.token, "agent-token", "", "`source` of a Proxmox VE API token: file:/path or env:NAME")
 	flags.StringVar(&f.user, "agent-user", "", "`user` of an agent with web.config_file")
-	flags.StringVar(&f.password, "agent-password", "", "`place` of that user's password: file:/path or env:NAME")
+	flags.StringVar(&f.password, "agent-password", "", "`source` of that user's password: file:/path or env:NAME")
 
 	_ = cobra.MarkFlagFilename(flags, "agent-ca-file", "pem", "crt")
 }

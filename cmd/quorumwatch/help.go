@@ -21,12 +21,12 @@ type task struct {
 // firstTasks are the first thing in the man page: one for each of the most used commands.
 var firstTasks = []task{
 	{"Is the cluster safe now?", "status", nil},
-	{"What is going on, live?", "top", []string{"watch"}},
+	{"What is happening right now?", "top", []string{"watch"}},
 	{"May I reboot a node?", "preflight stop NODE", []string{"reboot", "restart", "stop", "maintenance"}},
 	{"What has happened?", "incidents", []string{"history", "past"}},
 	{"Why did nodes reboot?", "explain", []string{"why", "logs"}},
 	{"What if a site fails?", "plan", []string{"whatif"}},
-	{"How do I pause the messages?", "silence 2h --reason TEXT", []string{"mute"}},
+	{"How do I pause the alerts?", "silence 2h --reason TEXT", []string{"mute"}},
 }
 
 // moreTasks follow them.
@@ -36,9 +36,9 @@ var moreTasks = []task{
 	{"How do I shut the cluster down?", "preflight shutdown", []string{"shutdown", "poweroff"}},
 	{"May I migrate guests now?", "preflight migrate FROM TO", []string{"migrate", "migration"}},
 	{"May I move a node to another site?", "plan --move NODE:SITE", []string{"move"}},
-	{"How do I show it to the provider?", "report --incident last", []string{"proof", "provider"}},
+	{"How do I prove a fault to my ISP?", "report --incident last", []string{"proof", "provider"}},
 	{"Is the network good enough?", "check", []string{"measure"}},
-	{"Do the messages reach me?", "alerts test", []string{"test", "notify"}},
+	{"Do the notifications reach me?", "alerts test", []string{"test", "notify"}},
 	{"Can I try it without a cluster?", "demo", nil},
 }
 
@@ -52,8 +52,8 @@ var tasks = slices.Concat(firstTasks, moreTasks)
 
 // introduction returns the text at the top of the man page.
 func introduction() string {
-	return `quorumwatch runs beside a Proxmox VE or Corosync cluster, and shows how far the cluster is from
-losing its token, its membership, its quorum and its nodes, before it happens.
+	return `quorumwatch monitors the Corosync links of a Proxmox VE or Corosync cluster, and alerts you before
+latency, jitter or packet loss costs the cluster its quorum and gets nodes fenced.
 
 Start here:
 ` + taskLines(firstTasks) + "\n\nMore questions:\n" + taskLines(moreTasks)
@@ -101,7 +101,7 @@ Most used:
 ` + most.String() + `
 More commands:
 ` + more.String() + `
-After a command, --help explains its flags.
+Run 'quorumwatch COMMAND --help' for the flags of a command.
 ` + manual.Where() + "\n"
 }
 

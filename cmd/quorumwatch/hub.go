@@ -32,9 +32,9 @@ func newHubCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hub",
 		Short: "Serve uploaded reports to colleagues and providers",
-		Long: `hub is a web server that keeps the reports of 'quorumwatch report --publish', shows them as pages,
-and finds them by address, network, AS number, cluster, node, time and text. Reports are private
-until their owner shares them.
+		Long: `hub is a web server that stores the reports uploaded by 'quorumwatch report --publish' and shows them
+as web pages. Reports can be searched by address, network, AS number, cluster, node, time and text.
+They are private until their owner shares them.
 
 It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 		Example: `  quorumwatch hub user add alice --admin
@@ -48,14 +48,14 @@ It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 	f.StringVar(&s.URL, "url", "", "`URL` at which browsers reach the hub; https except on this machine (default: 127.0.0.1 with the port of --listen)")
 	f.StringVar(&files.cert, "tls-cert", "", "`file` with the certificate; not needed behind a proxy")
 	f.StringVar(&files.key, "tls-key", "", "`file` with the key of the certificate")
-	f.DurationVar(&s.Keep, "keep", 365*24*time.Hour, "`age` at which reports and lines of the audit log are deleted")
+	f.DurationVar(&s.Keep, "keep", 365*24*time.Hour, "`age` at which reports and audit log entries are deleted")
 	f.IntVar(&s.Limits.PerHour, "per-hour", 100, "maximum `number` of reports that an account can upload in an hour")
 	f.IntVar(&s.Limits.Megabytes, "quota", 5000, "maximum size of an account's reports, in `MB`; the database needs about a tenth")
 	f.StringVar(&s.ASNFile, "asn-file", "", "`file` with AS numbers in MaxMind's format, such as GeoLite2-ASN.mmdb")
 	f.StringVar(&s.Issuer, "oidc-issuer", "", "`URL` of an identity provider with OpenID Connect")
-	f.StringVar(&s.ClientID, "oidc-client", "", "`ID` of the hub at the identity provider")
-	f.StringVar(&files.secret, "oidc-secret-file", "", "`file` with the hub's secret at the identity provider")
-	f.BoolVar(&check, "check", false, "only check the other flags and their files; leave the database and the port alone")
+	f.StringVar(&s.ClientID, "oidc-client", "", "client `ID` of the hub at the identity provider")
+	f.StringVar(&files.secret, "oidc-secret-file", "", "`file` with the hub's client secret for the identity provider")
+	f.BoolVar(&check, "check", false, "only check the other flags and their files, without opening the database or the port")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if s.Keep <= 0 {
 			return usage("to keep reports for a hundred years, use --keep 876000h", "--keep %v would delete every report", s.Keep)
@@ -83,7 +83,7 @@ type hubFiles struct{ cert, key, secret string }
 func (f hubFiles) load(s *hub.Server) error {
 	if s.Issuer != "" {
 		if f.secret == "" {
-			return &hinted{errors.New("--oidc-issuer needs --oidc-secret-file"), "save the hub's secret at the provider in a file"}
+			return &hinted{errors.New("--oidc-issuer needs --oidc-secret-file"), "save the hub's client secret in a file"}
 		}
 		secret, err := source.ReadFile(f.secret, source.MaxText)
 		if err != nil {
@@ -98,7 +98,7 @@ func (f hubFiles) load(s *hub.Server) error {
 		return nil
 	}
 	if f.key == "" {
-		return &hinted{errors.New("--tls-cert needs --tls-key"), "name the same file if it has both"}
+		return &hinted{errors.New("--tls-cert needs --tls-key"), "pass the same file to both flags if it contains the certificate and the key"}
 	}
 
 	cert, certErr := source.ReadFile(f.cert, source.MaxText)
@@ -149,7 +149,7 @@ func newHubUserCommand(p *process, database *string) *cobra.Command {
 		}
 		return db.AddAccount(ctx, name, role, password)
 	})
-	add.Flags().BoolVar(&admin, "admin", false, "the account can manage others")
+	add.Flags().BoolVar(&admin, "admin", false, "make the account an administrator, who can manage other accounts")
 	change := withPassword("password name", "Change a password to one from standard input, and end the account's sessions", func(ctx context.Context, db *store.Store, name, password string) error {
 		return db.SetPassword(ctx, name, password)
 	})

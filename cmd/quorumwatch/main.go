@@ -74,7 +74,7 @@ func run(ctx context.Context, args []string, p *process) int {
 func newRootCommand(p *process) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "quorumwatch",
-		Short:         "Show how far a cluster is from losing its token, its quorum and its nodes",
+		Short:         "Monitor the Corosync links of a cluster, and alert before nodes are fenced",
 		Long:          introduction(),
 		Args:          unknownCommand,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

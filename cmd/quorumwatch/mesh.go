@@ -40,18 +40,18 @@ func newMeshCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mesh HOST...",
 		Short: "Monitor the paths to any hosts, without Corosync",
-		Long: `mesh probes hosts by name or address, over IPv4 and IPv6, 20 times a second each, and shows loss,
-delay and outages as they happen. The hosts must answer: run mesh there, too, with this host in its
-list, or 'quorumwatch reflect'. All hosts can have the same list, because each ignores itself.
+		Long: `mesh probes hosts by name or address, over IPv4 and IPv6, 20 times a second each, and shows packet
+loss, latency and outages as they happen. The hosts must answer the probes: run 'quorumwatch reflect'
+there, or mesh with this host in its list. All hosts can use the same list, because each skips itself.
 
-Without --code or --key-file, packets are not authenticated ('quorumwatch reflect --open'), and only
-the listed hosts are answered.
+Without --code or --key-file, packets are not authenticated (as with 'quorumwatch reflect --open'),
+and only probes from the listed hosts are answered.
 
-With --trace the measurement of up to seven days is stored in a file, and continued at the next
-start. 'quorumwatch check', 'replay' and 'advise' evaluate it as if the hosts were a cluster.
+With --trace, up to seven days of measurements are stored in a file, which is continued at the next
+start. 'quorumwatch check', 'replay' and 'advise' evaluate that file as if the hosts were a cluster.
 
-Keys: q quit, u and d select, + and - change the size of the large probes, M finds the largest
-packet that passes, r writes a report for other people, ? lists the others.`,
+Keys: q quits, u and d select a path, + and - change the size of the large probes, M finds the path
+MTU, r writes a report to share, ? lists the other keys.`,
 		Example: `  quorumwatch mesh pve2.example.org 198.51.100.7
   quorumwatch mesh --trace day.trace --plain site-b
   quorumwatch check --trace day.trace`,

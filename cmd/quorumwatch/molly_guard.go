@@ -22,7 +22,7 @@ const guardWait = 30 * time.Second
 func newMollyGuardCommand(p *process) *cobra.Command {
 	return &cobra.Command{
 		Use:    "molly-guard",
-		Short:  "Show whether this node may stop, and ask unless the answer is a plain yes",
+		Short:  "Check whether this node can be stopped, and ask for confirmation unless the answer is YES",
 		Hidden: true,
 		Args:   arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -25,13 +25,13 @@ func newMTUCommand(p *process) *cobra.Command {
 	var least uint16
 	cmd := &cobra.Command{
 		Use:   "mtu HOST",
-		Short: "Find the largest packet that passes to a host, and back",
-		Long: `mtu finds the exact size of the largest packet that passes unfragmented to a host, and in which
-direction larger ones are lost. It compares the size with the MTU of the interface, with the one
-that knet found, and with knet_mtu, and lists what usually causes such a limit.
+		Short: "Find the path MTU to a host, in both directions",
+		Long: `mtu finds the exact size of the largest packet that reaches a host without fragmentation, and the
+direction in which larger packets are lost. It compares that size with the MTU of the interface, the
+MTU that knet discovered, and knet_mtu, and lists the usual causes of such a limit.
 
-HOST is a node of this cluster, on all its links, or any name or address. It must run an agent,
-'quorumwatch mesh' or 'quorumwatch reflect'. The search takes about a second for each address.`,
+HOST is a node of this cluster (all its links are tested), or any name or address. It must run an
+agent, 'quorumwatch mesh' or 'quorumwatch reflect'. The search takes about a second for each address.`,
 		Example: `  quorumwatch mtu pve2
   quorumwatch mtu pve2 --min 1500 --json
   quorumwatch mtu 198.51.100.7 --code K7QPA-AAAAA-BBBBB-CCCCC`,
@@ -60,7 +60,7 @@ HOST is a node of this cluster, on all its links, or any name or address. It mus
 			}
 			if f.code == "" && f.keyFile == "" && !f.open {
 				return usage("use the --code that 'quorumwatch reflect' printed there, a --key-file that both hosts have, or --open",
-					"%s is not a node of this cluster, and its key is missing", args[0])
+					"%s is not a node of this cluster, and no key was given for it", args[0])
 			}
 		}
 		key, err := f.key(h)
@@ -203,7 +203,7 @@ func printKnet(p *process, h *measure.Host, s corosync.Status, targets []measure
 	for _, t := range targets {
 		for _, l := range s.Links {
 			if l.Node == t.Node && l.Link == t.Link && l.MTU > 0 {
-				fmt.Fprintf(p.out, "knet sends up to %d bytes of data in a packet to %s; headers and encryption take 54 to 150 more\n", l.MTU, t.Remote)
+				fmt.Fprintf(p.out, "knet sends up to %d bytes of payload per packet to %s; headers and encryption add 54 to 150 bytes\n", l.MTU, t.Remote)
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func freeSource(p *process, port uint16) uint16 {
 	other := taken.Spare(host.FreePort())
 
 	if taken.Has(port) || taken.Skipped(port) != 0 {
-		fmt.Fprintf(p.err, "mesh answers no probes here, because Corosync needs one of the ports %d to %d; to change that, use another --port on all hosts\n",
+		fmt.Fprintf(p.err, "mesh does not answer probes on this host, because Corosync needs one of the ports %d to %d; to change that, use another --port on all hosts\n",
 			port, int(port)+corosync.FirewallBlock-1)
 		return other
 	}

@@ -23,7 +23,7 @@ import (
 )
 
 func newPreflightCommand(p *process) *cobra.Command {
-	cmd := parent("preflight", "Ask whether you may reboot a node, stop a site or link, or migrate")
+	cmd := parent("preflight", "Check whether it is safe to reboot a node, stop a site or link, or migrate")
 	for _, kind := range preflight.Kinds() {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))
@@ -107,7 +107,7 @@ func newPreflight(p *process, cmd *cobra.Command, ask preflightAsk) *cobra.Comma
 	addCorosyncConfig(p, cmd, &r.config, "the cluster's corosync.conf `file` (default: that of --agent, else this machine's)")
 	r.agent.register(p, cmd, agentUsage)
 	flags.StringVar(&r.cephConfig, "ceph-config", "", cephConfigUsage)
-	flags.DurationVar(&r.wait, "wait", 0, "wait up to this `duration` for a yes without a condition")
+	flags.DurationVar(&r.wait, "wait", 0, "wait up to this `duration` for an unconditional yes")
 	flags.BoolVar(&r.all, "all", false, "print the commands even if a repair or another step comes first")
 	flags.BoolVar(&r.json, "json", false, "print JSON (docs/preflight.md)")
 

@@ -37,19 +37,19 @@ func newMigrateCommand(p *process, kind preflight.Kind) *cobra.Command {
 
 	cmd := commandOfKind(kind)
 	cmd.Long = kind.Summary + `.
-Ask as root on the source node. Without a GUEST, such as 100, it asks about all that run there.
-It logs in on the targets as a migration does, and sends no load.
+Run it as root on the source node. Without a GUEST, such as 100, it checks all guests running there.
+It logs in to the targets as a migration does, but generates no load.
 
---rehearse measures it: the source sends a rising load to the target over ssh, until Corosync's
-paths show the first sign. No guest moves. It needs a cluster that is Safe. The agent
-remembers the result.` + preflightStatuses
+--rehearse measures the safe rate: the source sends an increasing load to the target over ssh, and
+stops at the first sign of delay or loss on Corosync's paths. No guest is moved. The cluster must be
+Safe. The agent remembers the result.` + preflightStatuses
 	cmd.Example += "\n  quorumwatch preflight migrate pve1 pve3 100 101\n  quorumwatch preflight migrate pve1 pve3 --rehearse"
 
 	flags := cmd.Flags()
 	r.agent.register(p, cmd, agentUsage)
 	flags.BoolVar(&r.json, "json", false, "print JSON (docs/migrate.md)")
 	flags.BoolVar(&r.all, "all", false, "list every guest, and every command")
-	flags.BoolVar(&r.rehearse, "rehearse", false, "find the highest safe rate with a rising load")
+	flags.BoolVar(&r.rehearse, "rehearse", false, "find the highest safe rate by sending an increasing load")
 	flags.Uint64Var(&r.upTo, "up-to", 0, "highest rate to rehearse, in `KiB/s` like bwlimit (default: what the network carries)")
 	flags.DurationVar(&r.stepTime, "step-time", rehearse.DefaultStepTime, "`duration` of each rate of the rehearsal")
 
@@ -92,12 +92,12 @@ func (r *migrateRun) checkFlags(cmd *cobra.Command) error {
 
 	switch {
 	case !r.rehearse && (limited || cmd.Flags().Changed("step-time")):
-		return usage("add --rehearse", "--up-to and --step-time belong to a rehearsal")
+		return usage("add --rehearse", "--up-to and --step-time only apply to a rehearsal")
 	case limited && !inRange:
-		return usage("the unit is KiB/s: 102400 means 100 MiB/s", "--up-to: %d is not from %d to %d",
+		return usage("the unit is KiB/s: 102400 means 100 MiB/s", "--up-to: %d is outside the range %d to %d",
 			r.upTo, int64(rehearse.FirstRate), int64(rehearse.DefaultCeiling))
 	case r.stepTime < rehearse.LeastStepTime:
-		return usage("the agents need that long to see a sign", "--step-time: %s is below %s", r.stepTime, rehearse.LeastStepTime)
+		return usage("the agents need that long to detect an effect", "--step-time: %s is below %s", r.stepTime, rehearse.LeastStepTime)
 	}
 
 	return nil
@@ -153,7 +153,7 @@ func migrationFacts(ctx context.Context, agent *agentapi.Agent) (*migrate.Facts,
 	err := agent.GetJSON(ctx, "/api/v1/migration", wait, facts)
 
 	if refused, ok := errors.AsType[*agentapi.Error](err); ok && refused.Status == http.StatusNotFound {
-		return nil, &hinted{fmt.Errorf("%s knows nothing about migrations", agent), "upgrade that agent, and restart it"}
+		return nil, &hinted{fmt.Errorf("%s does not support migration checks", agent), "upgrade that agent, and restart it"}
 	}
 
 	return facts, err
@@ -175,8 +175,8 @@ func (r *migrateRun) runRehearsal(ctx context.Context, agent *agentapi.Agent, c 
 		return nil, &hinted{err, "run it as root on a node; a migration needs the same login, which 'pvecm updatecerts' repairs"}
 	}
 
-	fmt.Fprintf(r.err, "Testing: %s sends a rising load to %s. No guest moves.\n", format.Plain(plan.Source.Name), format.Plain(plan.Target.Name))
-	fmt.Fprintf(r.err, "The load stops at the first sign on Corosync's paths, or when you press Ctrl-C.\n\n%s\n", migrate.StepHeading)
+	fmt.Fprintf(r.err, "Testing: %s sends an increasing load to %s. No guest is moved.\n", format.Plain(plan.Source.Name), format.Plain(plan.Target.Name))
+	fmt.Fprintf(r.err, "The load stops at the first sign of delay or loss on Corosync's paths, or when you press Ctrl-C.\n\n%s\n", migrate.StepHeading)
 
 	config := rehearse.Config{
 		Plan:     plan,

@@ -29,7 +29,7 @@ func newShutdownCommand(p *process, kind preflight.Kind, unnamed nodeChoice) *co
 
 	var ignoreGuests bool
 	if kind.StopsNodes {
-		cmd.Flags().BoolVar(&ignoreGuests, "ignore-guests", false, "accept that guests go down, and that an agent does not read /etc/pve")
+		cmd.Flags().BoolVar(&ignoreGuests, "ignore-guests", false, "accept that guests will be shut down, and that the agent does not read /etc/pve")
 	}
 
 	return newPreflight(p, cmd, func(ctx context.Context, r *preflightRun, args []string) (*preflight.Answer, error) {
@@ -55,14 +55,14 @@ var stopAliases = []stopAlias{
 	{
 		name:    "reboot",
 		unnamed: thisNode,
-		short:   "ask about this one",
-		long:    "ask about this one, or about\nthat of --agent",
+		short:   "check this node",
+		long:    "check this node, or the\nnode of --agent",
 	},
 	{
 		name:    "shutdown",
 		unnamed: allNodes,
 		short:   "list the steps that shut down the whole cluster",
-		long:    "ask about all nodes: the answer\nis no, with the steps that shut the cluster down",
+		long:    "check all nodes: the answer\nis no, with the steps that shut the cluster down",
 	},
 }
 
@@ -70,7 +70,7 @@ func newStopAliasCommand(p *process, stop preflight.Kind, alias stopAlias) *cobr
 	cmd := newShutdownCommand(p, stop, alias.unnamed)
 	cmd.Use = alias.name + " [NODE...]"
 	cmd.Short = "The same as stop; without a node, " + alias.short
-	cmd.Long = "Ask whether these nodes may stop now, all at once. Without a node, " + alias.long +
+	cmd.Long = "Check whether these nodes can be stopped now, all at the same time.\nWithout a node, " + alias.long +
 		". preflight changes nothing." + preflightStatuses
 	cmd.Example = "  quorumwatch preflight " + alias.name
 	cmd.Args = cobra.ArbitraryArgs
@@ -91,7 +91,7 @@ func (r *preflightRun) askShutdown(ctx context.Context, q preflight.Question, wh
 		q.Nodes = state.Nodes()
 	case thisNode:
 		if r.ownNode == "" {
-			return nil, &hinted{errors.New("this machine is not known as a node of the cluster"), "ask 'quorumwatch preflight stop NODE'"}
+			return nil, &hinted{errors.New("this machine is not known as a node of the cluster"), "run 'quorumwatch preflight stop NODE'"}
 		}
 		q.Nodes = []string{r.ownNode}
 	}

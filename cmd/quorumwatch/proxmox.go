@@ -10,7 +10,7 @@ import (
 )
 
 func newProxmoxCommand(p *process) *cobra.Command {
-	return parent("proxmox", "Set up access to the API of Proxmox VE", newProxmoxTokenCommand(p))
+	return parent("proxmox", "Set up access to the Proxmox VE API", newProxmoxTokenCommand(p))
 }
 
 func newProxmoxTokenCommand(p *process) *cobra.Command {

@@ -38,23 +38,24 @@ func newReportCommand(p *process) *cobra.Command {
 	var publish, key string
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "Write a page with the evidence, for a colleague or a provider",
-		Long: `report asks the agent of this node for its report and history. Then it looks at the route to each
-peer: it sends pings, a traceroute and packets of many sizes, and reads the interfaces, their
-counters and the routes. The result is one HTML page, which needs neither a server nor the network.
+		Short: "Write an HTML report for a colleague or a network provider",
+		Long: `report fetches the status and history from this node's agent. It then examines the route to each peer:
+it sends pings, a traceroute and packets of many sizes, and reads the interfaces, their counters and
+the routes. The result is a self-contained HTML page, which can be viewed offline.
 
-The page goes to standard output, or to a new file if that is a terminal. With --publish it is sent
-to a hub ('quorumwatch hub'), and report prints its URL.
+The page is written to standard output, or to a new file if that is a terminal. With --publish, it is
+uploaded to a hub ('quorumwatch hub'), and its URL is printed.
 
 The page contains names, addresses and corosync.conf without its secrets. --redact replaces the
 names and addresses.
 
-For a provider, --incident writes one A4 sheet instead: both addresses, the time and direction of
-each outage, the packets sent and lost each way, and the route before and during. --peer and
---since write that sheet for any path and period. These and --month send no packets.
+--incident writes a provider report instead: one A4 page with both addresses, the time and direction
+of each outage, the packets sent and lost in each direction, and the route before and during the
+fault. --peer and --since write a provider report for any path and period, and --month writes the
+30-day report. None of these sends packets.
 
-If a message was wrong, --incident with --redact writes a file for a bug report: the incident, its
-messages, its trace, the settings and the versions, without names, addresses and guests.`,
+If an alert was wrong, --incident with --redact writes a file for a bug report: the incident, its
+notifications, its trace, the settings and the versions, without names, addresses and guests.`,
 		Example: `  quorumwatch report > cluster.html
   quorumwatch report --redact > forum.html
   quorumwatch report --incident last > proof.html
@@ -87,12 +88,12 @@ messages, its trace, the settings and the versions, without names, addresses and
 			return err
 		case redact && part.incident != "" && publish == "":
 			if asYAML || cmd.Flags().Changed("html") || part.peer != "" || part.link != "" {
-				return usage("leave out --html, --yaml, --peer and --link", "--incident with --redact writes JSON, with all paths")
+				return usage("omit --html, --yaml, --peer and --link", "--incident with --redact writes JSON, with all paths")
 			}
 			return p.writeFeedback(cmd.Context(), from, query)
 		case path != "" && (redact || publish != ""):
-			return usage("a provider needs the addresses, and a hub takes only the whole report",
-				"--redact and --publish do not apply to a sheet or the month")
+			return usage("a provider needs the addresses, and a hub only accepts the full report",
+				"--redact and --publish do not apply to a provider report or the 30-day report")
 		case path != "" && asJSON:
 			return p.writePast(cmd.Context(), from, path, query, "json")
 		case path != "" && asYAML:
@@ -260,9 +261,9 @@ func uploadHint(err error, ofHub string, hasKey bool) string {
 
 	switch {
 	case !answered:
-		return "check the URL of the hub, and that it runs"
+		return "check the URL of the hub, and that the hub is running"
 	case !hasKey && refused.Status() == http.StatusForbidden:
-		return "make a key for uploads on your account page of the hub, save it in a file, and add --key file:PATH"
+		return "create an upload key on your account page on the hub, save it in a file, and add --key file:PATH"
 	case ofHub == "" && refused.Status() == http.StatusRequestEntityTooLarge:
 		return "raise the limit of the proxy in front of the hub, such as client_max_body_size of nginx"
 	}

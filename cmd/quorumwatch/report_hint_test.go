@@ -38,7 +38,7 @@ func TestUploadHints(t *testing.T) {
 	t.Setenv("HUB_KEY", "wrong")
 	for _, c := range []struct{ url, key, want string }{
 		{plain.URL, "", "add --key file:PATH"},
-		{plain.URL, "env:HUB_KEY", "make a new key"},
+		{plain.URL, "env:HUB_KEY", "create a new key"},
 		{untrusted.URL, "env:HUB_KEY", "SSL_CERT_FILE"},
 		{proxy.URL, "env:HUB_KEY", "client_max_body_size"},
 	} {

@@ -28,13 +28,13 @@ type pastFlags struct {
 
 func (f *pastFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.incident, "incident", "", "write the sheet of the newest incident with this `key`; 'last': of the newest one")
+	flags.StringVar(&f.incident, "incident", "", "write the provider report for the newest incident with this `key`, or 'last' for the newest of all")
 	flags.StringVar(&f.at, "at", "", "with --incident: take the one around this `time` instead of the newest")
-	flags.StringVar(&f.peer, "peer", "", "write the sheet of the path to this `node` or address")
-	flags.StringVar(&f.link, "link", "", "write the sheet of a path on the link with this `number` (default: the worst)")
-	flags.StringVar(&f.since, "since", "", "write the sheet of the period from this `time` (default: 1h): "+sinceExamples)
-	flags.BoolVar(&f.all, "all", false, "with --incident: add what it cost the cluster, and its timeline")
-	flags.BoolVar(&f.month, "month", false, "write the last 30 days: gaps by hour, incidents, and figures before and after each change")
+	flags.StringVar(&f.peer, "peer", "", "write the provider report for the path to this `node` or address")
+	flags.StringVar(&f.link, "link", "", "write the provider report for a path on the link with this `number` (default: the worst)")
+	flags.StringVar(&f.since, "since", "", "write the provider report for the period since this `time` (default: 1h): "+sinceExamples)
+	flags.BoolVar(&f.all, "all", false, "with --incident: add the impact on the cluster, and the timeline")
+	flags.BoolVar(&f.month, "month", false, "write the 30-day report: token margin by hour, incidents, and figures before and after each change")
 }
 
 // request returns the path and the query of what the flags ask for. The path is empty if they ask for nothing.
@@ -63,7 +63,7 @@ func (f *pastFlags) request() (path string, query url.Values, err error) {
 	case f.incident != "" && f.since != "":
 		return "", nil, usage("an incident has its own period; --at selects an earlier one", "--incident and --since cannot be combined")
 	case f.month && len(query) > 0:
-		return "", nil, usage("the month has all paths and incidents", "--month cannot be combined with the flags of a sheet")
+		return "", nil, usage("the 30-day report covers all paths and incidents", "--month cannot be combined with the flags of a provider report")
 	case f.month:
 		return "/api/v1/month", query, nil
 	case len(query) == 0:

@@ -30,17 +30,17 @@ func newSilenceCommand(p *process) *cobra.Command {
 	var reason, fault string
 	cmd := &cobra.Command{
 		Use:   "silence [TIME|off]",
-		Short: "Pause all messages for a while, or those about one fault",
-		Long: `silence suppresses the messages of all agents in the cluster, for planned work. Incidents that
-are still open at its end are reported then. A node that loses quorum sends messages anyway.
+		Short: "Pause all notifications for a while, or those about one fault",
+		Long: `silence suppresses the notifications of all agents in the cluster during planned work. Incidents that
+are still open when the silence ends are reported then. A node that loses quorum always notifies.
 Without an argument, silence shows the current state.
 
-With --fault it acknowledges one incident or finding, until that ends or gets worse. Everything
-else is still reported. Each reminder has that command. Without an argument, silence lists the keys.
+With --fault, it acknowledges one incident or finding until that ends or gets worse. Everything else
+is still reported. Each reminder includes this command, and silence without an argument lists the keys.
 
 It needs root and a running agent on this node. The other nodes follow within a second.
 
-A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
+A silence does not make the work safe: run 'quorumwatch preflight' first.`,
 		Example: `  quorumwatch silence 2h --reason maintenance
   quorumwatch silence off
   quorumwatch silence --fault 3@1 --reason ticket-4711
@@ -92,11 +92,11 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 
 		switch {
 		case s != nil:
-			fmt.Fprintf(p.out, "no messages until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
+			fmt.Fprintf(p.out, "notifications are silenced until %s (%s): %s\n", s.Until.Local().Format(time.DateTime), format.Time(s.Left.Duration()), format.Plain(s.Reason))
 		case len(answer.Faults) > 0:
-			fmt.Fprintf(p.out, "messages are sent, except about %s:\n", format.Count(len(answer.Faults), "acknowledged fault"))
+			fmt.Fprintf(p.out, "notifications are sent, except for %s:\n", format.Count(len(answer.Faults), "acknowledged fault"))
 		default:
-			fmt.Fprintln(p.out, "no silence: messages are sent")
+			fmt.Fprintln(p.out, "no silence is active: notifications are sent")
 		}
 		p.listAcknowledged(answer.Faults)
 
@@ -107,7 +107,7 @@ A silence does not make the work safe: ask 'quorumwatch preflight' first.`,
 			}
 		}
 		if method == http.MethodPut && isTerminal(p.err) {
-			fmt.Fprintln(p.err, "hint: 'quorumwatch preflight' says whether a node or a link may stop now")
+			fmt.Fprintln(p.err, "hint: 'quorumwatch preflight' checks whether a node or a link can be stopped now")
 		}
 		return nil
 	}
@@ -121,7 +121,7 @@ func (p *process) acknowledge(ctx context.Context, socket, fault, reason string,
 	case len(args) == 1 && args[0] == "off":
 		method = http.MethodDelete
 	case len(args) == 1:
-		return usage("leave out the time", "an acknowledgement lasts until its fault ends or gets worse")
+		return usage("omit the duration", "an acknowledgement lasts until its fault ends or gets worse")
 	case strings.TrimSpace(reason) == "":
 		return usage("use --reason TEXT", "an acknowledgement needs a reason")
 	}

@@ -84,11 +84,11 @@ func TestSilenceOneFault(t *testing.T) {
 		want  string
 	}{
 		{[]string{"--fault", key}, true, "needs a reason"},
-		{[]string{"2h", "--fault", key, "--reason", "x"}, true, "leave out the time"},
+		{[]string{"2h", "--fault", key, "--reason", "x"}, true, "omit the duration"},
 		{[]string{"--fault", "9", "--reason", "x"}, true, "lists the keys"},
 		{[]string{"--fault", key, "--reason", strings.Repeat("x", 81)}, true, "at most 80"},
 		{[]string{"--fault", key, "--reason", "home\nlab"}, false, key + " is acknowledged until it ends or gets worse: home lab"},
-		{nil, false, "messages are sent, except about 1 acknowledged fault:\n" + key},
+		{nil, false, "notifications are sent, except for 1 acknowledged fault:\n" + key},
 		{[]string{"off"}, false, key + " is acknowledged"},
 		{[]string{"off", "--fault", key}, false, "no longer acknowledged"},
 		{[]string{"off", "--fault", key}, true, "is not acknowledged"},

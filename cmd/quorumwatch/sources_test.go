@@ -177,7 +177,7 @@ func TestEverySource(t *testing.T) {
 	ahead := agentWithClock(t, 0, -4*365*24*time.Hour)
 
 	doubts := func(text string) bool {
-		return slices.ContainsFunc([]string{"hangs", "outdated", "it is old", "is dated"}, func(s string) bool { return strings.Contains(text, s) })
+		return slices.ContainsFunc([]string{"hangs", "outdated", "the report is old", "is dated"}, func(s string) bool { return strings.Contains(text, s) })
 	}
 
 	for _, q := range agentQuestions() {

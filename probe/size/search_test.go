@@ -159,7 +159,7 @@ func TestMeaning(t *testing.T) {
 		{8950, 9000, "50 bytes less than 9000 is typical of VXLAN, as in Proxmox VE's SDN"},
 		{1420, 0, "80 bytes less than 1500 is typical of WireGuard as wg-quick sets it up"},
 		{1500, 9000, "jumbo frames are enabled here, but not at the other end or on a switch in between"},
-		{1438, 1500, "IPsec and OpenVPN take between 50 and 120 bytes, depending on the cipher"},
+		{1438, 1500, "IPsec and OpenVPN add between 50 and 120 bytes of overhead, depending on the cipher"},
 		{1000, 1500, ""},
 	} {
 		if got := size.Meaning(c.mtu, c.below); got != c.want {

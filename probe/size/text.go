@@ -35,17 +35,17 @@ func (r Result) Text(to netip.Addr) string {
 	case r.Both == 0:
 		return "no packet was answered"
 	case !r.Sharp() && r.Lost >= maxLost:
-		return fmt.Sprintf("%.0f %% of large packets are lost, whatever their size: a device drops or limits them, and the MTU is not the cause", 100*r.Lost)
+		return fmt.Sprintf("%.0f %% of large packets are lost, regardless of their size: a device drops or limits them, and the MTU is not the cause", 100*r.Lost)
 	case !r.Limited():
 		return fmt.Sprintf("IP packets of up to %d bytes pass; larger ones were not tried", r.Both+h)
 	case r.Out == 0:
-		return fmt.Sprintf("IP packets of up to %d bytes pass, larger ones are lost on the way there or back", r.Both+h)
+		return fmt.Sprintf("IP packets of up to %d bytes pass; larger ones are lost in one or both directions", r.Both+h)
 	case r.Out == r.Both:
-		return fmt.Sprintf("IP packets of up to %d bytes pass, larger ones are lost on the way there", r.Both+h)
+		return fmt.Sprintf("IP packets of up to %d bytes pass; larger ones are lost on the outbound path", r.Both+h)
 	case r.Out == r.Most:
-		return fmt.Sprintf("IP packets of up to %d bytes pass, larger ones are lost on the way back", r.Both+h)
+		return fmt.Sprintf("IP packets of up to %d bytes pass; larger ones are lost on the return path", r.Both+h)
 	}
-	return fmt.Sprintf("IP packets of up to %d bytes pass on the way there, and up to %d on the way back", r.Out+h, r.Both+h)
+	return fmt.Sprintf("IP packets of up to %d bytes pass on the outbound path, and of up to %d bytes on the return path", r.Out+h, r.Both+h)
 }
 
 // causes lists the usual causes of a reduced MTU.
@@ -84,7 +84,7 @@ func Meaning(mtu, below int) string {
 		}
 	}
 	if mtu < 1500 && mtu >= 1380 {
-		return "IPsec and OpenVPN take between 50 and 120 bytes, depending on the cipher"
+		return "IPsec and OpenVPN add between 50 and 120 bytes of overhead, depending on the cipher"
 	}
 	return ""
 }

@@ -44,7 +44,7 @@ type StrangerError struct {
 }
 
 func (e *StrangerError) Error() string {
-	return fmt.Sprintf("a process of user %s has port %d, in the place of the agent", e.User, e.Port)
+	return fmt.Sprintf("a process of user %s is listening on port %d instead of the agent", e.User, e.Port)
 }
 
 // StartCommand starts the agent of the Debian package.
@@ -55,7 +55,7 @@ const (
 
 	hintListen = "check that the agent runs and listens there (web.listen), or use --agent for another one"
 	hintAgent  = "check that this is the address of a quorumwatch agent"
-	hintLogin  = "use --agent-token file:/path with an API token of Proxmox VE, or --agent-user and --agent-password"
+	hintLogin  = "use --agent-token file:/path with a Proxmox VE API token, or --agent-user and --agent-password"
 )
 
 // failure explains why a request got no answer.
@@ -100,7 +100,7 @@ func (a *Agent) failure(err error) *Error {
 			proxmoxCA, fingerprintOf(untrusted.UnverifiedCertificates[0]))
 
 	case isOther:
-		e.Brief = "the certificate has another fingerprint"
+		e.Brief = "the certificate has a different fingerprint"
 		e.hint = "compare it with 'pvenode cert info' on that node; a CA file remains valid when a certificate is renewed"
 
 	case errors.Is(err, http.ErrSchemeMismatch):
@@ -128,11 +128,11 @@ func (a *Agent) refusal(path string, response *http.Response) *Error {
 	case wantsTLS(response):
 		e.Reason = "the server uses TLS"
 		e.Brief = e.Reason
-		e.hint = "write https://, or leave out the scheme"
+		e.hint = "write https://, or omit the scheme"
 
 	case needsLogin && sentLogin:
 		e.Brief = "the login is refused"
-		e.hint = "the login is refused: a token of Proxmox VE is USER@REALM!NAME=SECRET; an agent with web.config_file needs a user"
+		e.hint = "the login is refused: a Proxmox VE token has the form USER@REALM!NAME=SECRET; an agent with web.config_file needs a user"
 
 	case needsLogin:
 		e.Brief = "the agent needs a login"
@@ -143,7 +143,7 @@ func (a *Agent) refusal(path string, response *http.Response) *Error {
 
 	case e.Status == http.StatusForbidden:
 		e.Brief = "the login lacks a permission"
-		e.hint = "a token of Proxmox VE needs Sys.Audit on that node; 'quorumwatch proxmox token' shows how to make one"
+		e.hint = "a Proxmox VE token needs Sys.Audit on that node; 'quorumwatch proxmox token' shows how to create one"
 
 	case e.Status == http.StatusServiceUnavailable:
 		e.hint = "try again in a few seconds: the agent is busy or has only just started, or pveproxy on its node does not answer and so cannot check the login"
@@ -163,7 +163,7 @@ func (a *Agent) unreadable(path string, text []byte, err error) *Error {
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		err = fmt.Errorf("%w: the limit is %d MiB", errTooLarge, large.Limit>>20)
 	}
-	e := &Error{Place: a.String() + path, Reason: err.Error(), Brief: "the answer is not that of an agent", hint: hintAgent, err: err}
+	e := &Error{Place: a.String() + path, Reason: err.Error(), Brief: "the response does not come from an agent", hint: hintAgent, err: err}
 
 	if errors.Is(err, errTooLarge) {
 		e.Brief = errTooLarge.Error()

@@ -114,7 +114,7 @@ func (l Login) tlsConfig() (*tls.Config, error) {
 type otherCertificateError string
 
 func (e otherCertificateError) Error() string {
-	return "the certificate has another fingerprint: " + string(e)
+	return "the certificate has a different fingerprint: " + string(e)
 }
 
 func (l Login) verifyFingerprint(state tls.ConnectionState) error {

@@ -2,9 +2,9 @@ package text
 
 // The questions that lint, plan and check answer. One cluster can get three verdicts, so each command names its own.
 const (
-	lintQuestion  = "are there mistakes in the configuration? ('plan' tries failures)"
-	planQuestion  = "what would failures cost? ('check' measures the network)"
-	checkQuestion = "what would cost this cluster a fence, in its setup or on its network?"
+	lintQuestion  = "are there mistakes in the configuration? ('plan' simulates failures)"
+	planQuestion  = "what would happen if something failed? ('check' measures the network)"
+	checkQuestion = "what in this cluster's setup or network could get its nodes fenced?"
 )
 
 // question writes the question of plan or check.

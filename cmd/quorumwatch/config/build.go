@@ -194,7 +194,7 @@ func (m *merged) buildStorageSites() (siteOf map[string]string) {
 			case storage == "" || strings.ContainsAny(storage, " ,:/"):
 				m.report(at, problem("write its name as in /etc/pve/storage.cfg: storages: [nas, san]", "%q is not the name of a storage", storage))
 			case taken:
-				m.report(at, problem("give a storage that outlasts each site a site of its own, without nodes", "storage %q is already in site %q", storage, other))
+				m.report(at, problem("give a storage that survives the loss of any site a site of its own, without nodes", "storage %q is already in site %q", storage, other))
 			case siteOf == nil:
 				siteOf = map[string]string{storage: s.Name}
 			default:

@@ -59,7 +59,7 @@ func (m *merged) buildLogin() agentapi.Login {
 // oneMethod returns a Problem if a login has both a token and a user.
 func oneMethod(login agentapi.Login) *Problem {
 	if login.Token != "" && login.User != "" {
-		return problem("a node of Proxmox VE takes a token, an agent with web.config_file a user", "a token and a user cannot be combined")
+		return problem("use a token for a Proxmox VE node, and a user for an agent with web.config_file", "a token and a user cannot be combined")
 	}
 	return nil
 }

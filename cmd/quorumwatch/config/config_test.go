@@ -229,7 +229,7 @@ func TestMistakes(t *testing.T) {
 		"log: loud\n":                                              `f.yaml:1: log: a mapping of keys is expected here, not "loud" | `,
 		"- a\n":                                                    `f.yaml:1: a mapping of keys is expected here, not a list | `,
 		"sites:\n  - name: a\n":                                    `f.yaml:2: sites[0]: a site needs nodes | write nodes: [n1, n2]`,
-		"sites:\n- {name: a, storages: [x]}\n- {name: b, storages: [x]}\n": `f.yaml:3: sites[1].storages[0]: storage "x" is already in site "a" | give a storage that outlasts each site a site of its own, without nodes`,
+		"sites:\n- {name: a, storages: [x]}\n- {name: b, storages: [x]}\n": `f.yaml:3: sites[1].storages[0]: storage "x" is already in site "a" | give a storage that survives the loss of any site a site of its own, without nodes`,
 		"sites:\n- {name: a, storages: ['nas:iso']}\n":                     `f.yaml:2: sites[0].storages[0]: "nas:iso" is not the name of a storage | write its name as in /etc/pve/storage.cfg: storages: [nas, san]`,
 		"sites:\n- {name: a, qdevice: true}\n- {name: b, qdevice: true}\n": `f.yaml:3: sites[1].qdevice: the QDevice is already in site "a" | `,
 		"sites:\n  - nodes: [a]\n":                                         `f.yaml:2: sites[0]: a site needs a name | `,

@@ -31,13 +31,13 @@ type section struct{ path, doc string }
 // sections returns all sections in the order of the example.
 func sections() []section {
 	return []section{
-		{"corosync", "This node's Corosync. The defaults fit a Proxmox VE node."},
+		{"corosync", "This node's Corosync. The defaults suit a Proxmox VE node."},
 		{"proxmox", "Proxmox VE: HA, watchdogs, guests. They are read from the node's files; other machines need the API (docs/proxmox.md)."},
-		{"probe", "Probes, on the paths that Corosync uses. Set the same on every node."},
+		{"probe", "Probes, sent on the paths that Corosync uses. Use the same values on every node."},
 		{"web", "Report (text and JSON), metrics and health over HTTP; read-only."},
 		{"log", "Logs go to standard error."},
-		{"trace", "The record of all paths, which 'quorumwatch replay' runs through a model of Corosync."},
-		{"alerts", "Messages about incidents (docs/alerts.md)."},
+		{"trace", "The recording of all paths, which 'quorumwatch replay' runs through a model of Corosync."},
+		{"alerts", "Notifications about incidents (docs/alerts.md)."},
 		{"reports", "Reports that the agent creates automatically (docs/report.md)."},
 		{"agent", "How commands reach an agent behind TLS and a login (docs/remote.md). The agent itself does not use these keys."},
 	}
@@ -51,7 +51,7 @@ func keys() []key {
 		{path: "corosync.authkey", kind: secretFile(), doc: []string{
 			"Path of Corosync's key; empty: the one that corosync.conf names, usually /etc/corosync/authkey"}},
 		{path: "corosync.node", kind: word(), doc: []string{
-			"Name or nodeid of this node; empty: the node whose ring address this host has"}},
+			"Name or nodeid of this node; empty: the node whose ring address belongs to this host"}},
 		{path: "corosync.tools_dir", kind: path(), doc: []string{
 			"Directory of corosync-cmapctl, corosync-quorumtool and corosync-cfgtool; empty: PATH"}},
 		{path: "corosync.log_file", kind: path(), doc: []string{
@@ -91,7 +91,7 @@ func keys() []key {
 		{path: "probe.key_file", kind: secretFile(), doc: []string{
 			"Key file (16 bytes or more, the same on all nodes) for auth: key-file"}},
 		{path: "probe.allow", kind: prefixes(), doc: []string{
-			"Addresses or networks that get answers besides the nodes of corosync.conf"}},
+			"Addresses or networks whose probes are answered, in addition to the nodes of corosync.conf"}},
 
 		{path: "sites", kind: objects[rawSite](), doc: []string{
 			"Nodes that share a site and can fail together: names or nodeids.",
@@ -108,13 +108,13 @@ func keys() []key {
 			"  qdevice: true",
 		}},
 		{path: "usually_off", kind: nodeNames(), doc: []string{
-			"Nodes that are often off on purpose: names or nodeids. Their missing votes send no message"}},
+			"Nodes that are often off on purpose: names or nodeids. Their missing votes cause no alert"}},
 		{path: "failing_loss_percent", kind: integer(1, 8, ""), fallback: "1", doc: []string{
-			"Steady loss from which one of several links counts as failing, even if Corosync tolerates it",
-			"Below it, the state and preflight count the link as a spare. Loss that costs a token a week is announced in any case."}},
+			"Steady packet loss at which one of several links counts as failing, even if Corosync tolerates it",
+			"Below it, status and preflight count the link as a backup link. Loss that causes one token timeout a week always raises an alert."}},
 		{path: "unusual_delay", kind: timeSpan(time.Millisecond, 10*time.Second, ""), fallback: "20ms", doc: []string{
-			"How far the mean round trip of a line, or its spread, must lie above its usual value for a warning",
-			"It must also be twice the usual value, for a minute. A delay that costs tokens is announced in any case."}},
+			"Increase of a link's mean latency or jitter over its usual value that raises a warning",
+			"The value must also be twice the usual one for a minute. Latency that causes token timeouts always raises an alert."}},
 		{path: "targets", kind: hosts(), doc: []string{
 			"Hosts to monitor in addition to the cluster, or without one: names or addresses (docs/mesh.md)",
 			"They run 'quorumwatch mesh' or 'quorumwatch reflect', and share probe.key_file; without one probes are not authenticated, and they run 'reflect --open'."}},
@@ -125,8 +125,8 @@ func keys() []key {
 		{path: "web.config_file", kind: path(), doc: []string{
 			"TLS and users: a web configuration file of Prometheus' exporter-toolkit"}},
 		{path: "web.url", kind: pageURL(), doc: []string{
-			"URL of the page for links in messages, such as https://{host}.example.org:8412/",
-			"{host} is the name of this host. Without a URL, messages link to the first address in listen that is not loopback."}},
+			"URL of the web page, for links in notifications, such as https://{host}.example.org:8412/",
+			"{host} is the name of this host. Without a URL, notifications link to the first address in listen that is not loopback."}},
 		{path: "log.level", kind: choice("trace", "debug", "info", "warn", "error"), fallback: "info", doc: []string{
 			"Lowest level that is logged: trace, debug, info, warn or error"}},
 		{path: "log.format", kind: choice(formatWords...), fallback: "auto", doc: []string{
@@ -134,17 +134,17 @@ func keys() []key {
 		{path: "state_dir", kind: path(), fallback: DefaultStateDir, doc: []string{
 			"Directory for data that survives a restart; traces of incidents are in its folder traces"}},
 		{path: "trace.keep", kind: timeSpan(10*time.Minute, 24*time.Hour, ""), fallback: "1h", doc: []string{
-			"How long the record is kept in memory",
-			"An hour of five healthy nodes takes some ten kilobytes. At 4 MiB the oldest part is dropped."}},
+			"How long the recording is kept in memory",
+			"An hour of five healthy nodes takes about ten kilobytes. At 4 MiB the oldest part is dropped."}},
 		{path: "trace.files", kind: integer(1, 10000, "none"), fallback: "100", doc: []string{
-			"Maximum number of files about incidents; the oldest are removed"}},
+			"Maximum number of incident trace files; the oldest are removed"}},
 		{path: "trace.size", kind: integer(1, 100000, ""), fallback: "200", doc: []string{
 			"Maximum size of these files together, in MiB"}},
 		{path: "alerts.repeat_interval", kind: timeSpan(time.Minute, 7*24*time.Hour, "never"), fallback: "4h", doc: []string{
-			"Time after which the message about an open incident is repeated; 0 for never"}},
+			"Time after which the notification about an open incident is repeated; 0 for never"}},
 		{path: "alerts.cut_after", kind: timeSpan(250*time.Millisecond, 10*time.Second, "the token timeout"), fallback: "0", doc: []string{
-			"Time after which a silence on all links is a cut and sends a critical message, if that is shorter than the token timeout; 0 for that timeout",
-			"With 1s a cut is told about 2 s earlier, but so is each gap of that length."}},
+			"Time without packets on all links after which a critical alert reports a network partition, if shorter than the token timeout; 0 for the token timeout",
+			"With 1s, a partition is reported about 2 s earlier, but every gap of that length also raises the alert."}},
 		{path: "alerts.proxmox", kind: choice("auto", "never"), fallback: "auto", doc: []string{
 			"Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never",
 			"Its matchers get the type quorumwatch and the severities error (critical), warning and info."}},
@@ -156,11 +156,11 @@ func keys() []key {
 		{path: "alerts.heartbeat_interval", kind: timeSpan(10*time.Second, time.Hour, ""), fallback: "1m", doc: []string{
 			"Time between two calls of the dead man's switch"}},
 		{path: "alerts.receivers", kind: objects[rawReceiver](), doc: []string{
-			"Receivers of messages; docs/alerts.md has an example of each type",
+			"Notification receivers; docs/alerts.md has an example of each type",
 			"Types: " + strings.Join(slices.Sorted(maps.Keys(receiverTypes)), ", ") + ".",
 			"url, token, password and the value of a header can be in a file (file:/path) or in a variable (env:NAME).",
 			"All types have name (default: the type), min_severity (info, warning or critical), send_resolved and details: brief omits",
-			"addresses and names of guests, full does not. send_updates: false leaves out the all-clear and the other updates.",
+			"addresses and names of guests, full does not. send_updates: false omits the all-clear and the other updates.",
 		}, sample: []string{
 			"- type: ntfy",
 			"  url: https://ntfy.sh/a-name-that-nobody-guesses",
@@ -189,7 +189,7 @@ func keys() []key {
 			"  timeout: 10s",
 		}},
 		{path: "reports.make", kind: choice("never", "incidents", "loss", "both"), fallback: "never", doc: []string{
-			"Make a report: never, incidents (when one ends), loss (when a path lost more than 10 % for a minute) or both",
+			"Create a report: never, incidents (when one ends), loss (when a path lost more than 10 % for a minute) or both",
 			"Reports are at least an hour apart. They include pings and traceroutes to the peers."}},
 		{path: "reports.hub", kind: secretURL(), doc: []string{
 			"URL of the hub that gets these reports; empty: the last 20 are in the folder reports of state_dir"}},
@@ -200,11 +200,11 @@ func keys() []key {
 		{path: "agent.fingerprints", kind: fingerprints(), noFlag: true, doc: []string{
 			"SHA-256 fingerprints of the agents' certificates, as Proxmox VE shows them; they replace the CA"}},
 		{path: "agent.token", kind: secret(), noFlag: true, doc: []string{
-			"API token of Proxmox VE with Sys.Audit: user@realm!name=secret, or its place: file:/path or env:NAME"}},
+			"Proxmox VE API token with Sys.Audit: user@realm!name=secret, or its source: file:/path or env:NAME"}},
 		{path: "agent.user", kind: word(), noFlag: true, doc: []string{
 			"User of an agent with web.config_file"}},
 		{path: "agent.password", kind: secret(), noFlag: true, doc: []string{
-			"Password of that user, or its place: file:/path or env:NAME"}},
+			"Password of that user, or its source: file:/path or env:NAME"}},
 		{path: "clusters", kind: objects[rawCluster](), doc: []string{
 			"Clusters that 'quorumwatch status' shows, one line each; --agent accepts their names (docs/remote.md).",
 			"List an agent at each site. A cluster may have the keys of the section agent, which replace those above.",

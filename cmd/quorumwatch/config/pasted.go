@@ -36,7 +36,7 @@ func (w *walker) scalar(n *yaml.Node, path string) string {
 		return rest[:len(rest)-size]
 	case !strings.ContainsAny(rest, typographicQuotes):
 		// YAML has ended the value at a comma or a comment inside the quotes.
-		w.report(n, path, problem(`write plain quotes: "..."`, "the value begins with the typographic quote %c, which YAML reads as a letter", first))
+		w.report(n, path, problem(`write plain quotes: "..."`, "the value begins with the typographic quote %c, which YAML treats as part of the value", first))
 	}
 
 	return value
@@ -64,5 +64,5 @@ func oddProblem(text, name string) *Problem {
 	hint := "it comes from copying out of a web page or a document; replace all with: sed -i 's/" + escaped + "/" + plain + "/g' FILE"
 	place := fmt.Sprintf("%s:%d", name, 1+strings.Count(text[:at[0]], "\n"))
 
-	return problem(hint, "the line has %s (%U), which YAML reads as a letter", what, c).at(place, "")
+	return problem(hint, "the line has %s (%U), which YAML treats as an ordinary character", what, c).at(place, "")
 }

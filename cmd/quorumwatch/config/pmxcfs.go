@@ -39,7 +39,7 @@ func (s SharedState) Mistake() bool {
 // clusters have none, and a failure of pmxcfs has findings of its own.
 func (s SharedState) Fault() string {
 	if p, ok := errors.AsType[*Problem](s.Err); ok {
-		return fmt.Sprintf("%s has a mistake: the agent continues %s", p.Place, s.Instead())
+		return fmt.Sprintf("%s has an error: the agent continues %s", p.Place, s.Instead())
 	}
 	if s.Lost != nil {
 		return fmt.Sprintf("the copy of the shared settings is unusable, and %s was not read: the agent continues without their receivers", SharedDir)
@@ -64,7 +64,7 @@ func (s SharedState) Instead() string {
 	if len(s.Files) == 0 {
 		return "without the shared settings"
 	}
-	return "with the last good settings"
+	return "with the last valid settings"
 }
 
 // equal reports whether two states differ in nothing that an agent uses or says.

@@ -50,7 +50,7 @@ func (p *Problem) Hints() []string { return []string{p.Hint} }
 
 // removedKeys are keys that no longer exist, each with what replaces it.
 var removedKeys = map[string]string{
-	"alerts.webhooks": "use alerts.receivers, with type: webhook and, for the same messages as before, min_severity: critical; see " +
+	"alerts.webhooks": "use alerts.receivers, with type: webhook and, for the same notifications as before, min_severity: critical; see " +
 		manual.Page("alerts.md"),
 }
 

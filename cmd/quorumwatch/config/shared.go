@@ -50,7 +50,7 @@ func (s Shared) CheckAfter(last Shared) error {
 	}
 
 	if had, _ := last.receivers().([]any); len(had) > 0 && s.Exists() && s.receivers() == nil {
-		const hint = "write them again; to have none, write 'receivers: []'"
+		const hint = "restore them; if you want none, write 'receivers: []'"
 		return problem(hint, "the file has lost all its receivers").at(SharedPath, "alerts.receivers")
 	}
 	return nil
@@ -121,7 +121,7 @@ func (m *merged) adopt() {
 
 	// That is what remains if the node loses quorum while an editor saves the file.
 	if len(problems) == 0 && !slices.ContainsFunc(keys(), func(k key) bool { return t.value(k.path) != nil }) {
-		const hint = "write it again; to have no shared settings, remove it"
+		const hint = "restore it; if you want no shared settings, remove it"
 		m.problems = append(m.problems, problem(hint, "the file is empty: no key has a value").at(SharedPath, ""))
 	}
 
@@ -185,7 +185,7 @@ func (m *merged) secret(path, value string) remote.Secret {
 	}
 
 	if ok && m.isShared(path) {
-		m.report(path, problem("write the secret itself into that file", "%s is empty, or names another place", name))
+		m.report(path, problem("write the secret itself into that file", "%s is empty, or refers to another file or variable", name))
 	}
 	return remote.Secret(value)
 }

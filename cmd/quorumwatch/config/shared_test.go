@@ -73,7 +73,7 @@ func TestSharedMistakes(t *testing.T) {
 		{sharing(token("file:/etc/pve/priv/t")), ":3: alerts.receivers[0].token: /etc/pve/priv/t does not exist"},
 		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "\n"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is empty"},
 		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "a\x00b\x00"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is not UTF-8 text"},
-		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "file:/etc/pve/t"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is empty, or names"},
+		{sharing(token("file:/etc/pve/priv/t"), "/etc/pve/priv/t", "file:/etc/pve/t"), ":3: alerts.receivers[0].token: /etc/pve/priv/t is empty, or refers to"},
 		{sharing(token("file:/etc/pve/priv/../t"), "/etc/pve/t", "x"), ":3: alerts.receivers[0].token: the user www-data can read /etc/pve/t"},
 		{sharing("alerts: {heartbeat: 'file:/etc/pve/private'}", "/etc/pve/private", "x"), ":1: alerts.heartbeat: the user www-data"},
 		{sharing("alerts: {receivers: [{type: webhook, url: 'http://a/', template_file: /etc/pve/t}]}"), ":1: alerts.receivers[0].template_file: /etc/pve/t does not"},

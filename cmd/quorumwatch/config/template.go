@@ -86,14 +86,14 @@ func sampleMessages() []sampleMessage {
 
 	return []sampleMessage{
 		{"a warning", warning},
-		{"a critical message", critical},
-		{"the message about a cut", cut},
-		{"the result of a cut", result},
+		{"a critical notification", critical},
+		{"the notification about a network partition", cut},
+		{"the result of a network partition", result},
 		{"the all-clear", allClear},
 		{"an update", because(alerts.Update, warning)},
 		{"a reminder", because(alerts.Repeat, critical)},
 		{"a reminder with another cause", because(alerts.NewCause, critical)},
-		{"the message that a fault has eased", because(alerts.Eased, warning)},
-		{"the closing message", end},
+		{"the notification that a fault has eased", because(alerts.Eased, warning)},
+		{"the closing notification", end},
 	}
 }

@@ -92,9 +92,9 @@ func Decode(r io.Reader) (*File, *trace.Trace, error) {
 	case f.Format > fileFormat:
 		return nil, nil, fmt.Errorf("the file has format %d, and this version reads only format %d", f.Format, fileFormat)
 	case err != nil:
-		return nil, nil, fmt.Errorf("the file is damaged, or is not one of 'quorumwatch incidents --redact': %w", err)
+		return nil, nil, fmt.Errorf("the file is damaged, or was not written by 'quorumwatch incidents --redact': %w", err)
 	case f.Format != fileFormat:
-		return nil, nil, errors.New("the file is not one of 'quorumwatch incidents --redact'")
+		return nil, nil, errors.New("the file was not written by 'quorumwatch incidents --redact'")
 	case len(f.Trace) == 0:
 		return &f, nil, nil
 	}

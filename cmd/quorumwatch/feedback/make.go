@@ -37,7 +37,7 @@ func Period(i *checker.Incident, now time.Time) (from, until time.Time) {
 
 // ErrNodeIDs refuses a cluster whose nodeids Corosync has derived from addresses, and hosts without Corosync, whose ids
 // are made from their names.
-var ErrNodeIDs = errors.New("the ids of these nodes are made from their addresses or names, and the file cannot hide them")
+var ErrNodeIDs = errors.New("the ids of these nodes are derived from their addresses or names, and the file cannot hide them")
 
 // Make returns the file.
 func Make(in Input) (*File, error) {

@@ -11,7 +11,7 @@ func TestGuidance(t *testing.T) {
 	w := newWorld(t, filepath.Join(t.TempDir(), "hub.db"))
 
 	for _, c := range []struct{ who, method, path, form, want string }{
-		{"anybody", "GET", "/", "", "to make a key for uploads"},
+		{"anybody", "GET", "/", "", "to create a key for uploads"},
 		{"owner", "GET", "/", "", "quorumwatch report --publish http"},
 		{"owner", "GET", "/?q=nothing", "", "Show all reports"},
 		{"owner", "POST", "/tokens", "scope=upload&name=a&audience=private&days=1", "also automatic ones, stop on "},

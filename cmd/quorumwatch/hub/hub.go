@@ -355,18 +355,18 @@ func (h *hub) who(r *http.Request, need access) (store.Token, error) {
 	}
 	switch {
 	case isKey && by.Scope != store.Uploads && by.Scope != store.Reads:
-		return store.Token{}, &failure{http.StatusUnauthorized, "invalid or expired API key", "make a new key on your account page"}
+		return store.Token{}, &failure{http.StatusUnauthorized, "invalid or expired API key", "create a new key on your account page"}
 	case !isKey && by.Scope != store.Session:
 		by = store.Token{}
 	}
 	switch need {
 	case uploader:
 		if by.Scope != store.Uploads {
-			return by, &failure{http.StatusForbidden, "uploading requires an API key for uploads", "make one on your account page, and send it as 'Authorization: Bearer KEY'"}
+			return by, &failure{http.StatusForbidden, "uploading requires an API key for uploads", "create one on your account page, and send it as 'Authorization: Bearer KEY'"}
 		}
 	case anybody:
 		if by.Scope == store.Uploads {
-			return by, &failure{http.StatusForbidden, "this API key can only upload", "make a key for reading on your account page"}
+			return by, &failure{http.StatusForbidden, "this API key can only upload", "create a key for reading on your account page"}
 		}
 	case account, admin:
 		if by.Scope != store.Session {

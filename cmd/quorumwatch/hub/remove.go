@@ -160,7 +160,7 @@ func describeLoss(has store.Holdings) string {
 // describeRest names what outlasts an account.
 func describeRest(has store.Holdings) string {
 	if has.Shared == 0 {
-		return "No report of it remains."
+		return "None of its reports remains."
 	}
 	return fmt.Sprintf("The hub keeps its %s, with the owner %s. An administrator can withdraw %s.",
 		format.Count(has.Shared, "shared report"), store.Removed, format.Plural(has.Shared, "it", "them"))
@@ -173,7 +173,7 @@ func (h *hub) askRemoveAccount(w http.ResponseWriter, r *http.Request, by store.
 	}
 
 	return h.ask(w, r, by, "Remove the account "+name+"?", question{
-		Lines:  []string{"The hub deletes the account and what it has: " + describeLoss(has) + ". " + final, describeRest(has)},
+		Lines:  []string{"The hub deletes the account and its data: " + describeLoss(has) + ". " + final, describeRest(has)},
 		Button: "Remove the account",
 		Back:   "/admin",
 	})
@@ -187,5 +187,5 @@ func (h *hub) removeAccount(w http.ResponseWriter, r *http.Request, by store.Tok
 	if err := h.Store.RemoveAccount(r.Context(), name); err != nil {
 		return err
 	}
-	return h.done(w, r, "/admin", fmt.Sprintf("The account %s is removed with what it had: %s. %s", name, describeLoss(has), describeRest(has)))
+	return h.done(w, r, "/admin", fmt.Sprintf("The account %s was removed, with its data: %s. %s", name, describeLoss(has), describeRest(has)))
 }

@@ -50,7 +50,7 @@ func (s slots) do(ctx context.Context, f func() error) error {
 }
 
 var errTooLarge = &failure{
-	http.StatusRequestEntityTooLarge, fmt.Sprintf("the report is larger than %d MB", share.MaxBytes>>20), "make the report for fewer hosts",
+	http.StatusRequestEntityTooLarge, fmt.Sprintf("the report is larger than %d MB", share.MaxBytes>>20), "create the report for fewer hosts",
 }
 
 // upload stores a report and returns its address. It answers after the report is on disk.
@@ -124,7 +124,7 @@ func receive(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 func (h *hub) add(ctx context.Context, by store.Token, text []byte) (store.Report, error) {
 	d, err := share.Decode(bytes.NewReader(text))
 	if err != nil && isStatus(text) {
-		err = &store.Error{Reason: "this is the output of 'quorumwatch status --json'", Hint: "send that of 'quorumwatch report --json'"}
+		err = &store.Error{Reason: "this is the output of 'quorumwatch status --json'", Hint: "send the output of 'quorumwatch report --json'"}
 	}
 	if err != nil {
 		return store.Report{}, err

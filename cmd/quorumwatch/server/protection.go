@@ -15,7 +15,7 @@ type Protection struct{ TLS, Login bool }
 
 // ExposureHint says how to end an exposure.
 const ExposureHint = "add tls_server_config and basic_auth_users to web.config_file, and restart the agent; " +
-	"on a node of Proxmox VE, remove web.config_file to use the certificate and the login of its web interface"
+	"on a Proxmox VE node, remove web.config_file to use the certificate and the login of its web interface"
 
 // webFile is the part of a web configuration file that is about visitors.
 type webFile struct {

@@ -104,7 +104,7 @@ func (s *Store) Add(ctx context.Context, u Upload) (Report, error) {
 	var r Report
 	if err := s.mayShare(ctx, u.Owner, u.Audience); err != nil {
 		if refusal, ok := errors.AsType[*Error](err); ok {
-			refusal.Hint = "this key shares its reports with that group: make another key, or ask an administrator to add you to the group again"
+			refusal.Hint = "this key shares its reports with that group: create another key, or ask an administrator to add you to the group again"
 		}
 		return r, err
 	}
