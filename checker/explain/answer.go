@@ -130,7 +130,7 @@ func (l *Logs) unprovenFences(f *fault) []statement {
 	if away > rebootTakes {
 		doubt += ", and a fenced node is usually back within minutes"
 	}
-	return f.say(l.linesOfEnds(ends), "%s lost quorum at %s, and started again %s later. Fencing is a possible cause, but %s.",
+	return f.say(l.linesOfEnds(ends), "%s lost quorum at %s, and started again %s later; fencing is a possible cause, but %s.",
 		format.List(endNames(ends)), l.clock(lost), format.Whole(away), doubt)
 }
 

@@ -159,7 +159,7 @@ var (
 	killedLate = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "Corosync probably hung on {peers}: the other nodes lost that node at {clock}, and it logged no network fault.",
-		because: "Somebody later killed its Corosync with systemctl and started it again. That was the fix, not the cause.",
+		because: "Somebody later killed its Corosync with systemctl and started it again; that was the fix, not the cause.",
 		unknown: []string{"why Corosync hung on {peers}"},
 		advice:  []string{"install the available updates, especially corosync and libknet1"},
 	}
@@ -180,14 +180,14 @@ var (
 	restartAfterCorosync = &cause{
 		name: CauseUnknown, confidence: None,
 		what: "{nodes} restarted.",
-		because: "Corosync stopped there before the node did, so the node did not lose power. It was either a clean reboot " +
-			"or a reset after Corosync had failed; these logs do not show which.",
+		because: "Corosync stopped there before the node did, so the node did not lose power: it was either a clean reboot " +
+			"or a reset after Corosync had failed, and these logs do not show which.",
 		advice: []string{"get the full log of {nodes} (journalctl without -u and -p), and run explain again"},
 	}
 	restart = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "Corosync stopped suddenly on {nodes} and started again.",
-		because: "Either the node lost power, was reset or crashed, or only Corosync crashed. Corosync's own messages do not show which.",
+		because: "Either the node lost power, was reset or crashed, or only Corosync crashed; Corosync's own messages do not show which.",
 		advice:  []string{"get the full log of {nodes} (journalctl without -u), and run explain again"},
 	}
 	unseen = &cause{
@@ -235,7 +235,7 @@ var (
 	tokenOnly = &cause{
 		name: CauseUnknown, confidence: None,
 		what:    "Corosync had a token timeout at {clock}, but the membership stayed the same: no node left, and no node was fenced because of it.",
-		because: "These logs do not show why. They show no stalled node, so the network is the first suspect.",
+		because: "These logs do not show why, but they show no stalled node, so the network is the first suspect.",
 		unknown: []string{"whether a path lost packets, or a node stalled too briefly to log it"},
 		advice:  []string{"if it happens again, measure all paths: run 'quorumwatch check' on a node"},
 	}

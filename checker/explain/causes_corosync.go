@@ -117,7 +117,7 @@ var corosyncCauses = []*cause{
 		until: []logs.Kind{logs.CorosyncStart}, reach: 30 * time.Second,
 		when:    func(l *Logs, s *sign) bool { return !l.lostBefore(s.node, s.At) }, // Otherwise it was the repair.
 		what:    "Somebody killed Corosync on {nodes} with systemctl.",
-		why:     []string{"It did not crash. If it was already hanging, killing it was the fix; the logs of the other nodes would show that."},
+		why:     []string{"It did not crash; if it was already hanging, killing it was the fix, and the logs of the other nodes would show that."},
 		unknown: []string{"who killed it, and why"},
 	},
 	{
@@ -166,7 +166,7 @@ var asides = []*cause{
 	carrierAlone,
 	{
 		name: CauseAuthKey, detail: detailForeign, confidence: Possible, kinds: []logs.Kind{logs.ForeignPacket}, local: true, recurs: 24 * time.Hour,
-		what:    "Corosync on {nodes} receives packets that do not belong to its cluster, and discards them. That alone does not harm the cluster.",
+		what:    "Corosync on {nodes} receives packets that do not belong to its cluster, and discards them; that alone does not harm the cluster.",
 		because: "They usually come from another Corosync with different settings, on a removed node or on the QDevice host.",
 		why:     []string{"It logged: {line}"},
 		unknown: []string{"who sends them, and whether that is a node that should be a member"},

@@ -108,7 +108,7 @@ var ringSymptoms = []*cause{
 	{
 		name: CauseKnetFault, confidence: Possible, kinds: []logs.Kind{logs.NoLinks}, symptom: true, when: upButUnused,
 		what:    "A link from {nodes} to {peer} came up at {clock}, yet libknet, Corosync's network library, has no active link to that node.",
-		why:     []string{"libknet only uses a link once it has discovered its MTU. That discovery fails if large packets are dropped, or because of a libknet bug."},
+		why:     []string{"libknet only uses a link once it has discovered its MTU, and that discovery fails if large packets are dropped, or because of a libknet bug."},
 		unknown: knetUnknown,
 		advice:  []string{"look at the links and their MTU: corosync-cfgtool -n", mtuAdvice[0], knetUpdate},
 	},
@@ -199,7 +199,7 @@ var deviceCauses = []*cause{
 	},
 	{
 		name: CauseQuorumDevice, confidence: Possible, kinds: []logs.Kind{logs.DeviceClientLost}, symptom: true, local: true, ofDevice: true,
-		what:    "The QDevice server, {nodes}, lost its connection to a node. That node does not get the QDevice's vote until it reconnects.",
+		what:    "The QDevice server, {nodes}, lost its connection to a node, which does not get the QDevice's vote until it reconnects.",
 		why:     []string{"corosync-qnetd reported: {line}"},
 		unknown: []string{"whether the node, the path to it, or its certificate failed: its own log would show it"},
 		advice:  []string{"get the logs of the nodes around {at}, and run explain again"},

@@ -13,7 +13,7 @@ import (
 // pmxcfsRuns are the messages that show that pmxcfs runs again.
 var pmxcfsRuns = []logs.Kind{logs.PmxcfsStart, logs.PmxcfsQuorum, logs.PmxcfsMembers, logs.ConfigLoaded}
 
-const lockInPmxcfs = "HA renews its lock through /etc/pve. If that fails, it cannot renew the watchdog, even with quorum and a working network."
+const lockInPmxcfs = "HA renews its lock through /etc/pve; if that fails, it cannot renew the watchdog, even with quorum and a working network."
 
 // guestsAtStake is unknown about a node with a full disk, unless it was fenced.
 var guestsAtStake = "whether HA guests run on {nodes}: HA could not renew its lock either, and would fence the node after " + watchdogTimeout
@@ -177,7 +177,7 @@ var blocked = &cause{
 		}
 		return Possible
 	},
-	what: "HA on {nodes} hung from about {clock} on, and the logs show neither a loss of quorum nor a network fault. The most common cause is a hanging pmxcfs (the /etc/pve file system).",
+	what: "HA on {nodes} hung from about {clock} on, and the logs show neither a loss of quorum nor a network fault; the most common cause is a hanging pmxcfs (the /etc/pve file system).",
 	why:  []string{lockInPmxcfs, "Without quorum HA logs \"lost lock\" within seconds. Here it logged nothing, so it was blocked."},
 	reasons: func(l *Logs, f *fault) (out []statement) {
 		for _, e := range f.ends {

@@ -21,7 +21,7 @@ var unsettled = &cause{
 	},
 	complete: func(_ *Logs, f *fault) { f.weighLength() },
 	what:     "The membership is unstable on {nodes}: {rings}.",
-	because:  "These logs do not show why. Usually another node is heard but cannot join, for example because its packets only pass in one direction, or the token times out repeatedly.",
+	because:  "These logs do not show why; usually another node is heard but cannot join, for example because its packets only pass in one direction, or the token times out repeatedly.",
 	pveWhy:   []string{"Corosync accepts no messages while a membership forms, so /etc/pve blocks each time."},
 	reasons: func(l *Logs, f *fault) []statement {
 		waits := l.linesOf(f, f.from, f.to.Add(nearby), logs.PmxcfsWaits, logs.PmxcfsWriteFailed)
@@ -57,7 +57,7 @@ var takesNoMessages = &cause{
 		f.weighLength()
 	},
 	what:      "Corosync on {nodes} accepted no messages from {clock} on, {waits}, so /etc/pve hung.",
-	because:   "That happens while a membership forms or synchronizes. These logs do not show what delayed it.",
+	because:   "That happens while a membership forms or synchronizes; these logs do not show what delayed it.",
 	why:       []string{"pmxcfs failed to send: {line}"},
 	unknown:   syncUnknown,
 	advice:    slices.Concat([]string{compareLinks}, syncAdvice),
@@ -68,7 +68,7 @@ var takesNoClients = &cause{
 	name: CauseSyncHang, confidence: Possible, kinds: []logs.Kind{logs.NotReady}, harm: serious, symptom: true, local: true,
 	when:    func(_ *Logs, s *sign) bool { return s.last.Sub(s.At) >= syncTakes },
 	what:    "Corosync on {nodes} was running, but refused its clients from {clock} on, {for}{times}.",
-	because: "Corosync does that after a start, until its first membership has synchronized. These logs do not show what delayed it.",
+	because: "Corosync does that after a start, until its first membership has synchronized; these logs do not show what delayed it.",
 	unknown: syncUnknown,
 }
 

@@ -50,15 +50,15 @@ func TestKinds(t *testing.T) {
 		{"Corosync 2, without links", "0 elm corosync: [TOTEM ] A new membership (10.0.0.1:1184) was formed. Members left: 2 3\n" +
 			"0 elm corosync: [TOTEM ] Failed to receive the leave message. failed: 2 3\n0 elm corosync: [QUORUM] Members[1]: 1\n" +
 			"120 elm corosync: [TOTEM ] A new membership (10.0.0.1:1188) was formed. Members joined: 2 3\n",
-			"network-cut", explain.Likely, "", "nothing passed for 2 min"},
+			"network-cut", explain.Likely, "", "no packets got through for 2 min"},
 		{"a firewall", "0 elm corosync: [MAIN  ] Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state).\n",
 			"network-cut", explain.Likely, "", "cannot reach any other node: a firewall"},
 		{"Corosync's lines alone, after a restart without quorum", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*Fencing is a possible cause, but the logs do not show that HA was active.*journalctl"},
+			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*fencing is a possible cause, but the logs do not show that HA was active.*journalctl"},
 		{"the same without a line between boots", cut + "8 elm corosync: [QUORUM] This node is within the non-primary component and will NOT provide any services.\n" +
 			"91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
-			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*Fencing is a possible cause, but the logs do not show that HA was active.*journalctl"},
+			"network-cut", explain.Likely, explain.ByStop, "^elm lost quorum.*fencing is a possible cause, but the logs do not show that HA was active.*journalctl"},
 		{"Corosync's lines alone, after a crash", "0 elm corosync: [QUORUM] Members[3]: 1 2 3\n90 elm journalctl: boot\n91 elm corosync: [MAIN  ] Corosync Cluster Engine  starting up\n",
 			"unknown", explain.None, explain.ByStop, "^Corosync stopped suddenly on elm"},
 		{"Corosync's lines alone, after a shutdown", "0 elm corosync: [SERV  ] Unloading all Corosync service engines.\n90 elm journalctl: boot\n" +

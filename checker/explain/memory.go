@@ -43,7 +43,7 @@ var (
 	killedForMemory = &cause{
 		name: CauseHostStall, detail: detailMemory, confidence: Likely, local: true,
 		what:    "{nodes} ran out of memory at {clock}, and {victim} was killed as a result.",
-		because: "Its guests and programs needed more memory than it has. The process that is killed is not necessarily the one that used up the memory.",
+		because: "Its guests and programs needed more memory than it has; the process that is killed is not necessarily the one that used up the memory.",
 		unknown: memoryUnknown, advice: memoryAdvice,
 	}
 )

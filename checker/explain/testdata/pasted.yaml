@@ -3,7 +3,7 @@
 back-within-a-second: {is: unknown none, says: was back within a second, never: had not come back}
 both-logs-given-one-asked-for: {is: network-cut likely, says: 'between app1 and app2.*whether app2 is node 2.*corosync.conf', never: 'log of node 2|No node (lost|left)'}
 failed-to-receive: {is: failed-to-receive likely, says: FAILED TO RECEIVE, never: normal}
-fenced-node-not-reset: {is: network-cut possible, resets: {elm: likely ha-watchdog}, says: guests of elm elsewhere, never: 'no node was fenced'}
+fenced-node-not-reset: {is: network-cut possible, resets: {elm: likely ha-watchdog}, says: guests of elm on other nodes, never: 'no node was fenced'}
 french-months: &alder {is: network-cut likely, resets: {alder: ha-watchdog}, says: "^alder was fenced by Proxmox HA's watchdog soon after 06:31:05.*at 06:30:10", never: until at least the end of these logs}
 indented-paste: *alder
 journal-newest-first: *alder
@@ -29,7 +29,7 @@ form-reverse: *lan
 form-post: *lan
 form-pager: {is: host-stall certain, says: 'stalled for 4.62 s.*could not be read in full'}
 
-pve-all-isolated: {is: network-cut certain, resets: {pve1: ha-watchdog, pve2: ha-watchdog}, says: 'all nodes failed at 22:35:05: nothing passed for 1 min 57 s'}
+pve-all-isolated: {is: network-cut certain, resets: {pve1: ha-watchdog, pve2: ha-watchdog}, says: 'all nodes failed at 22:35:05: no packets got through for 1 min 57 s'}
 pve-conf-edit: {is: none none, says: no problem}
 pve-corosync-stopped: {is: corosync-stopped certain, resets: {pve2: ha-watchdog}, says: ^pve2 was fenced, never: HA on pve3 could not}
 pve-cut-20s-arp-expired: {is: network-cut certain, says: 'pve3 on one side.*for 20 s.*No node was fenced'}
@@ -40,8 +40,8 @@ pve-syslog-without-boots: *fence
 pve-fence-with-api: *fence
 pve-heal-20: {is: network-cut certain, says: 'pve2 on one side.*for 20 s.*No node was fenced'}
 pve-heal-25: {is: network-cut certain, says: 'pve2 on one side.*for 26 s.*No node was fenced'}
-pve-heal-2s-before-deadline: {is: network-cut certain, resets: {pve2: ha-watchdog}, says: 'too late.*nothing passed for 51 s'}
-pve-heal-55: {is: network-cut certain, resets: {pve2: ha-watchdog}, says: 'too late.*nothing passed for 55 s'}
+pve-heal-2s-before-deadline: {is: network-cut certain, resets: {pve2: ha-watchdog}, says: 'too late.*no packets got through for 51 s'}
+pve-heal-55: {is: network-cut certain, resets: {pve2: ha-watchdog}, says: 'too late.*no packets got through for 55 s'}
 pve-idle-isolated: {is: network-cut certain, says: 'pve3 on one side.*for 81 s.*No node was fenced'}
 pve-join: {is: none none, says: no problem}
 pve-lrm-killed: {is: ha-daemon-died certain, resets: {pve2: ha-watchdog}}
@@ -127,11 +127,11 @@ host-fence: &bond
   never: 'too late|log around 23:3|disappeared'
 host-fence-last-minutes: *bond
 host-panic: {is: host-hang possible, resets: {pve1: unknown-hard-stop}, says: 'stopped suddenly.*its start was interrupted'}
-host-short-cut: {is: network-cut possible, says: nothing passed for 2 s}
+host-short-cut: {is: network-cut possible, says: no packets got through for 2 s}
 host-short-pauses: {is: unknown none, says: '^Node 3 disappeared.*back after 20 s'}
 
 corosync-takes-no-messages: {is: sync-hang possible, says: '^Corosync on comfrey accepted no messages.*10 s.*corosync-cfgtool -n'}
-fence-without-a-line-of-ha: {is: unknown none, resets: {rowan: unknown-hard-stop}, says: '^rowan lost quorum.*Fencing is a possible cause.*within minutes.*journalctl', never: 'likely fenced|because HA was active'}
+fence-without-a-line-of-ha: {is: unknown none, resets: {rowan: unknown-hard-stop}, says: '^rowan lost quorum.*fencing is a possible cause.*within minutes.*journalctl', never: 'likely fenced|because HA was active'}
 hang-left-out-of-the-answer: {is: nic-hang certain, says: 'card of teasel hung.*no quorum'}
 leap-day-is-no-log: {is: unknown none, says: '^Contact with node 3 was lost at 16:31:48'}
 no-priority-no-remedy: {is: none none, says: '^On box1, Corosync runs without its priority.*do: allow.*CAP_SYS_NICE'}
@@ -139,10 +139,10 @@ no-quorum-is-not-said: {is: unknown none, says: '^yarrow had no quorum \(no cont
 not-ready-line-not-known: {is: unknown none, says: 'refuses clients.*normal.*if it persists', never: does not recognize}
 one-second-called-a-crash: {is: unknown none, says: 'back after 1 s; no node left', never: 'crash|disappeared|power'}
 own-port-down-blamed-on-peer: {is: network-cut likely, says: '^The ports eno1 and eno2 of alder.*do: check the switch.*100 Mbit/s', never: 'crash|disappeared'}
-qnetd-exits-in-a-container: {is: quorum-device likely, says: 'corosync-qnetd exits with an error \(2 times.*own output', never: 'no fault|WARN|INFO'}
+qnetd-exits-in-a-container: {is: quorum-device likely, says: 'corosync-qnetd exits with an error \(2 times.*output of corosync-qnetd', never: 'no fault|WARN|INFO'}
 ring-forms-again-and-again: {is: ring-unsettled possible, says: '^The membership is unstable.*24 times.*every 5 s.*one direction'}
 stop-timeout-not-linked: {is: fencing likely, says: '^Pacemaker fences db1 because the resource app-main did not stop there within 5 min', never: does not recognize}
-unknown-line-leads-the-advice: {is: unknown none, says: '^dunlin lost plover.*do: get the full log of plover', never: does not recognize}
+unknown-line-leads-the-advice: {is: unknown none, says: '^dunlin lost contact with plover.*do: get the full log of plover', never: does not recognize}
 consensus-expires-without-end: {is: unknown none, says: 'web3.*5 times.*cannot form a ring.*ring addresses.*firewall', never: no fault}
 corosync-ends-under-pacemaker: {is: corosync-stopped likely, says: '^Corosync exited cleanly on kvm2 at 16:02:31.*who or what', never: 'does not recognize|Somebody'}
 no-address-in-the-migration-network: {is: migration-failed certain, says: '^HA could not move ct:231 to larch.*no address.*198.51.100.0/24.*datacenter.cfg', never: forums}

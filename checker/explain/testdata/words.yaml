@@ -45,7 +45,7 @@ loss-grows:
   says: ['only between these two sides, never within', 'token timed out, but no node left', 'clock of viola is 38 s ahead of the others']
   never: ['viola failed', 'violin? (is|was) (ill|faulty)|stalled']
   unknown: ['how high the packet loss is']
-  advice: ['check the path between .*second Corosync link over another line']
+  advice: ['check the path between .*second Corosync link over another uplink']
 node-froze:
   title: 'pine stopped suddenly.*1 h 44 min'
   says: ['no shutdown, no watchdog and no panic', '2 programs had crashed before on CPU 3 \(core 4.*faulty hardware.*freeze', 'HA was not active on pine, so its watchdog did not fence it']
