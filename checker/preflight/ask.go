@@ -103,7 +103,7 @@ func (s *State) weigh(a *Answer, action whatif.Action) error {
 	}
 
 	a.Cost = &cost
-	a.Reason = "If you do, " + cost.Text + "."
+	a.Reason = "Expected result: " + cost.Text + "."
 	a.Guests = s.prospects(action)
 	if a.Checks, err = s.checks(action, a.Guests); err != nil {
 		return err

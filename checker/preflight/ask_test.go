@@ -162,11 +162,11 @@ func TestAsk(t *testing.T) {
 		{"a low margin", func(r *report) { r.Margin.TenMin = 0.25 }, stop("a1"), Conditional, "(margin 25 %). This margin is too low"},
 		{"no margin", func(r *report) { r.Margin.Known = false }, stop("a1"), Conditional, "not known yet"},
 		{"recovering", func(r *report) { r.Standing.State = checker.Recovering }, stop("a1"), Conditional, "Recovering"},
-		{"token loss", func(r *report) { r.Standing.Ground = checker.ReasonTokenLoss }, stop("a1"), No, "token loss"},
+		{"token loss", func(r *report) { r.Standing.Ground = checker.ReasonTokenLoss }, stop("a1"), No, "token timeout"},
 		{"a countdown", func(r *report) { r.Standing.Ground = checker.ReasonReset }, stop("a1"), No, "not safe"},
 		{"no present state", func(r *report) { r.Standing.Present = nil }, stop("a1"), Unknown, "is unknown:"},
 		{"an old report", func(r *report) { r.At = now.Add(-time.Minute) }, stop("a1"), Unknown, "old"},
-		{"a report from the future", func(r *report) { r.At = now.Add(time.Minute) }, stop("a1"), Unknown, "ahead"},
+		{"a report from the future", func(r *report) { r.At = now.Add(time.Minute) }, stop("a1"), Unknown, "in the future"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := movable(checkertest.Report(now, checkertest.Healthy, 4, 2))

@@ -97,8 +97,8 @@ func TestGuestWords(t *testing.T) {
 		{"replicas on all nodes", []change{migrates, with(needs{LocalDisks: true})}, Yes, Yes, "Next: " + enable},
 		{"no replica", []change{with(needs{Start: only(placement.Disk)})}, Conditional, Yes, "must copy the local disks of vm:100"},
 		{"a backup", []change{with(needs{Lock: "backup"})}, Conditional, Yes, "may fail to move vm:100 (locked, for example by a backup)"},
-		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "1 cannot migrate: vm:100 (locked, for example by a backup)"},
-		{"after an update", []change{in(placement.Frozen)}, Conditional, Yes, "1 guest on a1. HA has frozen vm:100"},
+		{"one outside of HA", []change{with(needs{Lock: "backup"}), in(placement.Unmanaged)}, Conditional, Yes, "1 guest cannot migrate: vm:100 (locked, for example by a backup)"},
+		{"after an update", []change{in(placement.Frozen)}, Conditional, Yes, "1 guest is on a1. HA has frozen vm:100"},
 		{"a device, about to thaw", []change{in(placement.Frozen), pinned, migrates}, Conditional, Conditional, "may wait indefinitely"},
 		{"a target's LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"b1"} }}, Conditional, Yes, "may fail to move vm:100 (the HA manager or an LRM"},
 		{"its own LRM is stuck", []change{func(c *cluster) { c.Stalled = []string{"a1"} }}, Conditional, Conditional, "Repair HA first"},
@@ -213,7 +213,7 @@ func TestCapturedRules(t *testing.T) {
 	pve := read(t, c.host(t))
 	_, text := answer(t, c.stateOf(t, &pve), stop("pve2"))
 	for _, want := range []string{
-		"2 guests on pve2. HA cannot move vm:203 (HA rule). HA may fail to move vm:205 (storage that other nodes lack).",
+		"2 guests are on pve2. HA cannot move vm:203 (HA rule). HA may fail to move vm:205 (storage that other nodes lack).",
 		"A shutdown would wait indefinitely for vm:203",
 		"ha-manager set vm:205 --state stopped",
 	} {

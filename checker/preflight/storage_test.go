@@ -25,15 +25,15 @@ func TestStorages(t *testing.T) {
 	}{
 		{"the server", onNode, stop("a1"), No, "Storage shared would stop too, and 12 guests on other nodes would hang"},
 		{"its site", onNode, siteA, No, "a1 is a server of storage shared"},
-		{"another node", onNode, stop("a2"), Yes, "HA moves 4 live"},
+		{"another node", onNode, stop("a2"), Yes, "HA will migrate 4 live"},
 		{"the other site", onNode, Question{Site: "b"}, Yes, "HA will migrate 8 live"},
 		{"the node of its guest", inGuest, stop("a1"), No, "The server of storage shared is vm:100 on a1"},
 		{"one of two servers", where{Hosts: onNode.Hosts, Beyond: true}, stop("a1"), Conditional, "a1 is a server of storage shared"},
-		{"a machine of its own", where{Beyond: true}, stop("a1"), Yes, "HA moves 4 live"},
+		{"a machine of its own", where{Beyond: true}, stop("a1"), Yes, "HA will migrate 4 live"},
 		{"at an unknown site", where{Beyond: true}, siteA, Conditional, "It is unknown where storage shared is"},
 		{"behind a router", where{Beyond: true, Unsure: true}, stop("a1"), Conditional, "It is unknown where storage shared is"},
 		{"at the site", where{Site: "a"}, siteA, No, "Storage shared is at this site"},
-		{"a node beside it", where{Site: "a", Unsure: true}, stop("a1"), Yes, "HA moves 4 live"},
+		{"a node beside it", where{Site: "a", Unsure: true}, stop("a1"), Yes, "HA will migrate 4 live"},
 		{"at a third site", where{Site: "c", Unsure: true}, siteA, Yes, "HA will migrate 8 live"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

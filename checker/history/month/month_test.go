@@ -120,7 +120,7 @@ func TestVerdict(t *testing.T) {
 		"did nothing":      {nightly(3*time.Second, 2800*time.Millisecond), 3 * day, "the same"},
 		"no night yet":     {nightly(3*time.Second, 3*time.Second), 12 * time.Hour, "too short"},
 		"just now":         {nightly(3*time.Second, 0), time.Minute, "no figures"},
-		"the agent is off": {offAfterwards, 3 * day, "not measured"},
+		"the agent is off": {offAfterwards, 3 * day, "too many gaps"},
 	} {
 		journal := Journal{Changes: []Change{{At: change, Config: true}}}
 		m := mustMake(t, change.Add(c.age), Input{Points: ringOf(change.Add(-10*day), c.gap), Journal: journal})
@@ -154,9 +154,9 @@ func TestPeriodsEndAtChanges(t *testing.T) {
 func TestHeadlineNeedsData(t *testing.T) {
 	now := time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
 	for want, gap := range map[string]func(time.Time) time.Duration{
-		"The history has no data yet.":           func(time.Time) time.Duration { return -1 },
-		"The lowest margin in 30 days was 75 %.": func(time.Time) time.Duration { return time.Second },
-		"in the 30 hours that were measured":     func(at time.Time) time.Duration { return time.Duration(1 - 2*at.Hour()) },
+		"The history has no data yet.":                                func(time.Time) time.Duration { return -1 },
+		"The lowest token margin in 30 days was 75 % of the timeout.": func(time.Time) time.Duration { return time.Second },
+		"in the 30 hours that were measured":                          func(at time.Time) time.Duration { return time.Duration(1 - 2*at.Hour()) },
 	} {
 		if got := mustMake(t, now, Input{Points: ringOf(time.Time{}, gap)}).Headline(); !strings.Contains(got, want) {
 			t.Errorf("%q, want %q", got, want)

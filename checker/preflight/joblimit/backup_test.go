@@ -30,13 +30,13 @@ func TestBackupOnAllNodes(t *testing.T) {
 		before, after string
 	}{
 		{"limits on all nodes", migrate.Scheduled{}, host("", low, false), closed, closed},
-		{"a node without one", migrate.Scheduled{}, host("", 0, false), "has no limit on b1", "pvesh set /cluster/backup/$job --bwlimit 33000"},
+		{"a node without one", migrate.Scheduled{}, host("", 0, false), "has no bandwidth limit on b1", "pvesh set /cluster/backup/$job --bwlimit 33000"},
 		{"a node with a high one", migrate.Scheduled{}, host("", 90_000, false), closed, "nightly to 33000 KiB/s"},
 		{"a node without an agent", migrate.Scheduled{}, nil, "unknown whether backups have a limit on b1", "nightly to 33000 KiB/s"},
 		{"the job's own", migrate.Scheduled{Own: true}, nil, closed, closed},
 		{"a job of this node", migrate.Scheduled{Node: "a1"}, host("", 0, false), closed, closed},
 
-		{"old containers", migrate.Scheduled{Own: true, PBS: true, WithContainers: onB1}, host("5.3.3", 0, false), "no limit for the containers on b1", "update pve-container on b1"},
+		{"old containers", migrate.Scheduled{Own: true, PBS: true, WithContainers: onB1}, host("5.3.3", 0, false), "no bandwidth limit for the containers on b1", "update pve-container on b1"},
 		{"new containers", migrate.Scheduled{Own: true, PBS: true, WithContainers: onB1}, host("6.1.19", 0, false), closed, closed},
 		{"old containers to NFS", migrate.Scheduled{Own: true, WithContainers: onB1}, host("6.1.2", 0, false), closed, closed},
 		{"unknown containers", migrate.Scheduled{Own: true, PBS: true, WithContainers: onB1}, nil, "the version of pve-container", "check that pve-container on b1"},

@@ -169,7 +169,7 @@ func (c *Case) obstacle() (verdict preflight.Verdict, reason string) {
 
 	switch old := checker.AgeOf(c.report, c.now); {
 	case old.Outdated(), old.Ahead():
-		return preflight.Unknown, "The time of the agent's report differs from the current time by " + format.Whole(old.Duration().Abs()) + ": the report is old, or the clock was set back."
+		return preflight.Unknown, "The agent's report is dated " + format.Whole(old.Duration().Abs()) + " away from the current time: the report is old, or the clock was set back."
 	case standing.State == checker.NotSafe, linksAtRisk:
 		return preflight.No, c.standing()
 	case standing.State == checker.SafetyUnknown:

@@ -26,7 +26,7 @@ func TestGuestsAndLimit(t *testing.T) {
 	}{
 		{"outside of HA", situation{Node: "a1"}, false, 0, preflight.Conditional, "In datacenter.cfg: bwlimit: migration=55296\nOn a1: qm migrate 100 b1 --online --bwlimit 55296"},
 		{"HA's guest on the target", situation{Node: "b1", State: placement.Started}, false, 0, preflight.Conditional, "migration=55296"},
-		{"in HA", managed, false, 0, preflight.Conditional, "up to 3 at once (max_workers), and they must share the limit. Set the value below, then run this check again.\nIn datacenter.cfg: bwlimit: migration=18432"},
+		{"in HA", managed, false, 0, preflight.Conditional, "up to 3 migrations at once (max_workers), and they must share the limit. Set the value below, then run this check again.\nIn datacenter.cfg: bwlimit: migration=18432"},
 		{"local disks", replicated, false, 0, preflight.Conditional, "--online --with-local-disks --bwlimit 55296"},
 		{"replicated", replicated, false, 0, preflight.Conditional, "pvesr update JOB --rate 56"},
 		{"a proven limit", managed, false, 50 * MiB, preflight.Yes, "On any node: ha-manager migrate vm:100 b1"},

@@ -153,9 +153,9 @@ func TestAsk(t *testing.T) {
 		{"the other link is faulty", "a b", func(s scene) { s.sharePort(); s.Paths[3].State = checker.PathDegraded },
 			limit, 0, "No other link is known to be healthy."},
 
-		{"a line that history shows", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.2, time.Second) }, limit, 0, "migration's line"},
+		{"a line that history shows", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.2, time.Second) }, limit, 0, "migration's uplink"},
 		{"harm without a delay", "a1 b1", func(s scene) { s.migrated(112*MiB, 0, 0.2, 0) }, limit, 0, "disturbed Corosync"},
-		{"a full port", "a1 b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, yes, 0, "112 MiB/s saturated the port of a1, without delaying any Corosync link"},
+		{"a full port", "a1 b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, yes, 0, "112 MiB/s saturated the port of a1 without delaying any Corosync link"},
 		{"one of two sources filled its port", "a b", func(s scene) { s.migrated(112*MiB, 0, 0.9, 0) }, limit, 100 * MiB, "several at once"},
 		{"one port of a bond was full", "a1 b", func(s scene) {
 			s.wire(Carrier{Name: "bond9", Ports: slices.Concat(on("eno8").Ports, on("eno9").Ports)}, on("eno0"), on("eno1"))
@@ -228,7 +228,7 @@ func TestText(t *testing.T) {
 	const want = `LIMIT  Migrate with at most 54 MiB/s: 60 MiB/s did not disturb Corosync in an earlier migration.
 Link 0 shares the migration's port. Link 1 is up, but may share an uplink with the migration.
 
-HA runs up to 8 at once (max_workers), and they must share the limit. Set the value below, then run this check again.
+HA runs up to 8 migrations at once (max_workers), and they must share the limit. Set the value below, then run this check again.
 In datacenter.cfg: bwlimit: migration=6912
 
   guest    from   to   memory   disks to copy   time
@@ -248,9 +248,9 @@ In datacenter.cfg: bwlimit: migration=6912
   earlier            job                          rate   margin
   15 Dec 14:30 UTC   2 migrations to b1       60 MiB/s    88 %
   13 Dec 12:30 UTC   2 migrations to b1      112 MiB/s    21 %  ! disturbed Corosync
-   9 Dec 08:30 UTC   1 backup                        ?     0 %  ! token lost
+   9 Dec 08:30 UTC   1 backup                        ?     0 %  ! token timeout
 
-  -   seen   Only the ports and jobs of a1 were seen.
+  -   seen   Only the ports and jobs of a1 were checked.
   ok  ssh    a1 can log in to b1.
   -   time   The migrations will take about 7 min if the guests are idle. At 6.7 MiB/s, a VM that writes to its memory quickly will take longer, or never finish.
   -   room   The guests need 64 GiB of memory. That leaves 0 B on b1 for more guests.
@@ -301,7 +301,7 @@ func TestRefusals(t *testing.T) {
 		"No agent measures link 0": func(s scene) { s.Mesh = nil },
 		"not known yet":            func(s scene) { s.Margin.Known = false },
 		"only 40 %":                func(s scene) { s.Margin.Now = 0.4 },
-		"A backup runs":            func(s scene) { s.Running = []string{"backup"} },
+		"A backup is running":      func(s scene) { s.Running = []string{"backup"} },
 		"address":                  func(s scene) { delete(s.Hosts, "b1") },
 	}
 	for reason, change := range changes {
