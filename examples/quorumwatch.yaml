@@ -6,7 +6,7 @@
 # reads the file again on SIGHUP; docs/agent.md lists the keys that apply without a restart.
 # The Debian package has the pages that this file cites in /usr/share/doc/quorumwatch/docs.
 
-# This node's Corosync. The defaults fit a Proxmox VE node.
+# This node's Corosync. The defaults suit a Proxmox VE node.
 corosync:
   # Path of corosync.conf.
   #config: /etc/corosync/corosync.conf
@@ -14,7 +14,7 @@ corosync:
   # Path of Corosync's key; empty: the one that corosync.conf names, usually /etc/corosync/authkey.
   #authkey: ""
 
-  # Name or nodeid of this node; empty: the node whose ring address this host has.
+  # Name or nodeid of this node; empty: the node whose ring address belongs to this host.
   #node: ""
 
   # Directory of corosync-cmapctl, corosync-quorumtool and corosync-cfgtool; empty: PATH.
@@ -47,7 +47,7 @@ proxmox:
   # Values: 2s to 10m.
   #interval: 10s
 
-# Probes, on the paths that Corosync uses. Set the same on every node.
+# Probes, sent on the paths that Corosync uses. Use the same values on every node.
 probe:
   # UDP port at both ends.
   # Proxmox VE's default firewall needs a rule for it: see docs/agent.md. On a link where corosync.conf gives
@@ -77,7 +77,7 @@ probe:
   # Key file (16 bytes or more, the same on all nodes) for auth: key-file.
   #key_file: ""
 
-  # Addresses or networks that get answers besides the nodes of corosync.conf.
+  # Addresses or networks whose probes are answered, in addition to the nodes of corosync.conf.
   #allow: []
 
 # Nodes that share a site and can fail together: names or nodeids.
@@ -93,16 +93,16 @@ probe:
 #    storages: [nas]
 #    qdevice: true
 
-# Nodes that are often off on purpose: names or nodeids. Their missing votes send no message.
+# Nodes that are often off on purpose: names or nodeids. Their missing votes cause no alert.
 #usually_off: []
 
-# Steady loss from which one of several links counts as failing, even if Corosync tolerates it.
-# Below it, the state and preflight count the link as a spare. Loss that costs a token a week is announced in any case.
+# Steady packet loss at which one of several links counts as failing, even if Corosync tolerates it.
+# Below it, status and preflight count the link as a backup link. Loss that causes one token timeout a week always raises an alert.
 # Values: 1 to 8.
 #failing_loss_percent: 1
 
-# How far the mean round trip of a line, or its spread, must lie above its usual value for a warning.
-# It must also be twice the usual value, for a minute. A delay that costs tokens is announced in any case.
+# Increase of a link's mean latency or jitter over its usual value that raises a warning.
+# The value must also be twice the usual one for a minute. Latency that causes token timeouts always raises an alert.
 # Values: 1ms to 10s.
 #unusual_delay: 20ms
 
@@ -120,8 +120,8 @@ web:
   # TLS and users: a web configuration file of Prometheus' exporter-toolkit.
   #config_file: ""
 
-  # URL of the page for links in messages, such as https://{host}.example.org:8412/.
-  # {host} is the name of this host. Without a URL, messages link to the first address in listen that is not loopback.
+  # URL of the web page, for links in notifications, such as https://{host}.example.org:8412/.
+  # {host} is the name of this host. Without a URL, notifications link to the first address in listen that is not loopback.
   #url: ""
 
 # Logs go to standard error.
@@ -136,14 +136,14 @@ log:
 # Directory for data that survives a restart; traces of incidents are in its folder traces.
 #state_dir: /var/lib/quorumwatch
 
-# The record of all paths, which 'quorumwatch replay' runs through a model of Corosync.
+# The recording of all paths, which 'quorumwatch replay' runs through a model of Corosync.
 trace:
-  # How long the record is kept in memory.
-  # An hour of five healthy nodes takes some ten kilobytes. At 4 MiB the oldest part is dropped.
+  # How long the recording is kept in memory.
+  # An hour of five healthy nodes takes about ten kilobytes. At 4 MiB the oldest part is dropped.
   # Values: 10m to 24h.
   #keep: 1h
 
-  # Maximum number of files about incidents; the oldest are removed.
+  # Maximum number of incident trace files; the oldest are removed.
   # Values: 1 to 10000, or 0: none.
   #files: 100
 
@@ -151,14 +151,14 @@ trace:
   # Values: 1 to 100000.
   #size: 200
 
-# Messages about incidents (docs/alerts.md).
+# Notifications about incidents (docs/alerts.md).
 alerts:
-  # Time after which the message about an open incident is repeated; 0 for never.
+  # Time after which the notification about an open incident is repeated; 0 for never.
   # Values: 1m to 168h, or 0: never.
   #repeat_interval: 4h
 
-  # Time after which a silence on all links is a cut and sends a critical message, if that is shorter than the token timeout; 0 for that timeout.
-  # With 1s a cut is told about 2 s earlier, but so is each gap of that length.
+  # Time without packets on all links after which a critical alert reports a network partition, if shorter than the token timeout; 0 for the token timeout.
+  # With 1s, a partition is reported about 2 s earlier, but every gap of that length also raises the alert.
   # Values: 250ms to 10s, or 0: the token timeout.
   #cut_after: 0
 
@@ -179,11 +179,11 @@ alerts:
   # Values: 10s to 1h.
   #heartbeat_interval: 1m
 
-  # Receivers of messages; docs/alerts.md has an example of each type.
+  # Notification receivers; docs/alerts.md has an example of each type.
   # Types: alertmanager, discord, gotify, ntfy, pagerduty, slack, smtp, teams, telegram, webhook.
   # url, token, password and the value of a header can be in a file (file:/path) or in a variable (env:NAME).
   # All types have name (default: the type), min_severity (info, warning or critical), send_resolved and details: brief omits
-  # addresses and names of guests, full does not. send_updates: false leaves out the all-clear and the other updates.
+  # addresses and names of guests, full does not. send_updates: false omits the all-clear and the other updates.
   #receivers:
   #  - type: ntfy
   #    url: https://ntfy.sh/a-name-that-nobody-guesses
@@ -213,7 +213,7 @@ alerts:
 
 # Reports that the agent creates automatically (docs/report.md).
 reports:
-  # Make a report: never, incidents (when one ends), loss (when a path lost more than 10 % for a minute) or both.
+  # Create a report: never, incidents (when one ends), loss (when a path lost more than 10 % for a minute) or both.
   # Reports are at least an hour apart. They include pings and traceroutes to the peers.
   # Values: never, incidents, loss or both.
   #make: never
@@ -232,13 +232,13 @@ agent:
   # SHA-256 fingerprints of the agents' certificates, as Proxmox VE shows them; they replace the CA.
   #fingerprints: []
 
-  # API token of Proxmox VE with Sys.Audit: user@realm!name=secret, or its place: file:/path or env:NAME.
+  # Proxmox VE API token with Sys.Audit: user@realm!name=secret, or its source: file:/path or env:NAME.
   #token: ""
 
   # User of an agent with web.config_file.
   #user: ""
 
-  # Password of that user, or its place: file:/path or env:NAME.
+  # Password of that user, or its source: file:/path or env:NAME.
   #password: ""
 
 # Clusters that 'quorumwatch status' shows, one line each; --agent accepts their names (docs/remote.md).

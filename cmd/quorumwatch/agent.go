@@ -36,8 +36,8 @@ func newAgentCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "agent",
 		Short: "Monitor the cluster from this node; run it on every node",
-		Long: `agent runs beside Corosync on every node of the cluster. It probes all peers over all links, reads the
-state of Corosync, evaluates both many times a second, and serves the result over HTTP.
+		Long: `agent runs beside Corosync on every node of the cluster. It probes all peers over all links, reads
+the state of Corosync, evaluates both many times a second, and serves the result over HTTP.
 
 On a Proxmox VE node it needs no configuration. It never changes anything on the node or in the
 cluster.

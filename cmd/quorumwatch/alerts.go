@@ -35,9 +35,9 @@ func newAlertsTestCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [name]",
 		Short: "Send a test notification to all receivers, or to one",
-		Long: `test sends a test notification to every configured receiver, to the notification system of Proxmox VE
-(on a Proxmox VE node), and to the dead man's switch. With a name, it tests only that receiver. The
-severity is critical, so the test has the same effect as a real alert.
+		Long: `test sends a test notification to every configured receiver, to the notification system of Proxmox
+VE (on a Proxmox VE node), and to the dead man's switch. With a name, it tests only that receiver.
+The severity is critical, so the test has the same effect as a real alert.
 
 There are three possible results:
   accepted     The service confirmed the notification.

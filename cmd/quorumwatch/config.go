@@ -24,10 +24,10 @@ func newConfigCheckCommand(p *process) *cobra.Command {
 		Use:   "check [file]",
 		Short: "Check quorumwatch's own configuration (lint checks a corosync.conf)",
 		Long: `check reads the configuration as the agent does: flags, environment, file, defaults. It prints every
-error with its location and a hint, and exits with status 1. If there is no error, it prints the name
-of the file, and exits with status 0. Without a file argument, it also checks the settings that the
-Proxmox VE nodes share in /etc/pve/priv/quorumwatch.yaml. It tests each webhook template with every
-kind of notification.
+error with its location and a hint, and exits with status 1. If there is no error, it prints the
+name of the file, and exits with status 0. Without a file argument, it also checks the settings that
+the Proxmox VE nodes share in /etc/pve/priv/quorumwatch.yaml. It tests each webhook template with
+every kind of notification.
 
 A listen address that the agent would refuse on this host is also an error. A wildcard address such
 as :8412 only causes a warning, because the agent still serves loopback. A network address for which

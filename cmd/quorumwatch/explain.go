@@ -21,9 +21,9 @@ func newExplainCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain [file...]",
 		Short: "Explain why nodes rebooted, using their logs",
-		Long: `explain reads the logs of cluster nodes, and summarizes what happened to the cluster and why. It then
-shows a timeline of all nodes, the log lines that serve as evidence, what these logs cannot show, and
-what would prevent a recurrence.
+		Long: `explain reads the logs of cluster nodes, and summarizes what happened to the cluster and why. It
+then shows a timeline of all nodes, the log lines that serve as evidence, what these logs cannot
+show, and what would prevent a recurrence.
 
 Provide the complete logs of as many nodes as possible for the time in question: journalctl output,
 syslog files, or any text that contains such lines. Files may be in any order, compressed, or in a

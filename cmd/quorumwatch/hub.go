@@ -32,9 +32,9 @@ func newHubCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hub",
 		Short: "Serve uploaded reports to colleagues and providers",
-		Long: `hub is a web server that stores the reports uploaded by 'quorumwatch report --publish' and shows them
-as web pages. Reports can be searched by address, network, AS number, cluster, node, time and text.
-They are private until their owner shares them.
+		Long: `hub is a web server that stores the reports uploaded by 'quorumwatch report --publish' and shows
+them as web pages. Reports can be searched by address, network, AS number, cluster, node, time and
+text. They are private until their owner shares them.
 
 It needs neither root nor Corosync. docs/hub.md describes its setup.`,
 		Example: `  quorumwatch hub user add alice --admin

@@ -41,8 +41,9 @@ func newMeshCommand(p *process) *cobra.Command {
 		Use:   "mesh HOST...",
 		Short: "Monitor the paths to any hosts, without Corosync",
 		Long: `mesh probes hosts by name or address, over IPv4 and IPv6, 20 times a second each, and shows packet
-loss, latency and outages as they happen. The hosts must answer the probes: run 'quorumwatch reflect'
-there, or mesh with this host in its list. All hosts can use the same list, because each skips itself.
+loss, latency and outages as they happen. The hosts must answer the probes: run 'quorumwatch
+reflect' there, or mesh with this host in its list. All hosts can use the same list, because each
+skips itself.
 
 Without --code or --key-file, packets are not authenticated (as with 'quorumwatch reflect --open'),
 and only probes from the listed hosts are answered.

@@ -31,7 +31,8 @@ direction in which larger packets are lost. It compares that size with the MTU o
 MTU that knet discovered, and knet_mtu, and lists the usual causes of such a limit.
 
 HOST is a node of this cluster (all its links are tested), or any name or address. It must run an
-agent, 'quorumwatch mesh' or 'quorumwatch reflect'. The search takes about a second for each address.`,
+agent, 'quorumwatch mesh' or 'quorumwatch reflect'. The search takes about a second for each
+address.`,
 		Example: `  quorumwatch mtu pve2
   quorumwatch mtu pve2 --min 1500 --json
   quorumwatch mtu 198.51.100.7 --code K7QPA-AAAAA-BBBBB-CCCCC`,

@@ -23,7 +23,7 @@ import (
 )
 
 func newPreflightCommand(p *process) *cobra.Command {
-	cmd := parent("preflight", "Check whether it is safe to reboot a node, stop a site or link, or migrate")
+	cmd := parent("preflight", "Check before you reboot a node, stop a site or link, or migrate")
 	for _, kind := range preflight.Kinds() {
 		if kind.Migration {
 			cmd.AddCommand(newMigrateCommand(p, kind))

@@ -39,12 +39,12 @@ func newReportCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report",
 		Short: "Write an HTML report for a colleague or a network provider",
-		Long: `report fetches the status and history from this node's agent. It then examines the route to each peer:
-it sends pings, a traceroute and packets of many sizes, and reads the interfaces, their counters and
-the routes. The result is a self-contained HTML page, which can be viewed offline.
+		Long: `report fetches the status and history from this node's agent. It then examines the route to each
+peer: it sends pings, a traceroute and packets of many sizes, and reads the interfaces, their
+counters and the routes. The result is a self-contained HTML page, which can be viewed offline.
 
-The page is written to standard output, or to a new file if that is a terminal. With --publish, it is
-uploaded to a hub ('quorumwatch hub'), and its URL is printed.
+The page is written to standard output, or to a new file if that is a terminal. With --publish, it
+is uploaded to a hub ('quorumwatch hub'), and its URL is printed.
 
 The page contains names, addresses and corosync.conf without its secrets. --redact replaces the
 names and addresses.

@@ -31,12 +31,13 @@ func newSilenceCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "silence [TIME|off]",
 		Short: "Pause all notifications for a while, or those about one fault",
-		Long: `silence suppresses the notifications of all agents in the cluster during planned work. Incidents that
-are still open when the silence ends are reported then. A node that loses quorum always notifies.
-Without an argument, silence shows the current state.
+		Long: `silence suppresses the notifications of all agents in the cluster during planned work. Incidents
+that are still open when the silence ends are reported then. A node that loses quorum always
+notifies. Without an argument, silence shows the current state.
 
 With --fault, it acknowledges one incident or finding until that ends or gets worse. Everything else
-is still reported. Each reminder includes this command, and silence without an argument lists the keys.
+is still reported. Each reminder includes this command, and silence without an argument lists the
+keys.
 
 It needs root and a running agent on this node. The other nodes follow within a second.
 

@@ -215,7 +215,7 @@ func TestBrowser(t *testing.T) {
 
 	t.Run("front", func(t *testing.T) {
 		b.Open(t, month)
-		b.Await(t, `document.querySelectorAll(".days > svg").length == 30 && document.querySelector("#month b").textContent == "Token lost"`)
+		b.Await(t, `document.querySelectorAll(".days > svg").length == 30 && document.querySelector("#month b").textContent == "Token timeout"`)
 		b.Inspect(t)
 	})
 

@@ -361,7 +361,7 @@ func TestDowntimeIsAllPackets(t *testing.T) {
 
 	file := w.get(http.StatusOK, "api/v1/sheet?incident=last&format=html")
 	wantIn(t, file, "<small>100 %</small>", "100 % packet loss in 1 outage of 10 s")
-	for _, wrong := range []string{"<small>1.0 %</small>", "0 % lost out"} {
+	for _, wrong := range []string{"<small>1.0 %</small>", "0 % packet loss outbound"} {
 		if strings.Contains(file, wrong) {
 			t.Errorf("the sheet of an outage contains %q", wrong)
 		}

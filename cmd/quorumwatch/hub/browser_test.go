@@ -78,5 +78,5 @@ func TestBrowser(t *testing.T) {
 	b.Click(t, button("/admin/accounts/owner/delete"))
 	look("remove", "1 private report", "2 shared reports")
 	b.Click(t, "main button")
-	look("removed", "The account owner is removed")
+	look("removed", "The account owner was removed")
 }

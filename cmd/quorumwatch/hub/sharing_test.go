@@ -291,7 +291,7 @@ func removeAsks(w *world) {
 	w.wantIn(question, "Remove the account owner?", goes, "1 shared report")
 	w.must(w.db.CheckPassword(w.Context(), "owner", password))
 
-	w.wantIn(w.press("administrator", question, "Remove the account"), "The account owner is removed", goes, "1 shared report")
+	w.wantIn(w.press("administrator", question, "Remove the account"), "The account owner was removed", goes, "1 shared report")
 	w.wantStatus("anybody", path, http.StatusOK)
 	w.wantStatus("administrator", "/admin/accounts/owner/delete", http.StatusNotFound)
 
