@@ -215,7 +215,7 @@ func TestBrowser(t *testing.T) {
 
 	t.Run("front", func(t *testing.T) {
 		b.Open(t, month)
-		b.Await(t, `document.querySelectorAll(".days > svg").length == 30 && document.querySelector("#month b").textContent == "Token lost"`)
+		b.Await(t, `document.querySelectorAll(".days > svg").length == 30 && document.querySelector("#month b").textContent == "Token timeout"`)
 		b.Inspect(t)
 	})
 
@@ -223,7 +223,7 @@ func TestBrowser(t *testing.T) {
 		b.Open(t, month)
 		b.Click(t, `nav a[href$="month"]`)
 		b.Click(t, `.month-days a[href*="incident"]`)
-		b.Await(t, `document.querySelector("h1").textContent.endsWith("stopped for 5 s.")`)
+		b.Await(t, `document.querySelector("h1").textContent.endsWith("was down for 5 s.")`)
 
 		b.Click(t, ".proof-rest a")
 		b.Await(t, `location.search.includes("peer=") && document.querySelector(".proof-cost").checkVisibility()`)
