@@ -161,7 +161,7 @@ func networkRules() []ruleTest {
 		{name: "mtu black hole of a known size", setup: func(s *scene) { // most full-size probes of the last 10 s were answered before it began
 			l := s.linesTo("b1", nil)[0]
 			l.full, l.largest = stats.Full{Size: 1472, Sent: 20, Received: 18}, size.Result{Out: 1392, Both: 1392, Most: 1472}
-		}, want: []string{"mtu-black-hole:b1/link0 warning"}, title: "up to 1420 bytes pass, larger ones are lost on the way there"},
+		}, want: []string{"mtu-black-hole:b1/link0 warning"}, title: "up to 1420 bytes pass; larger ones are lost on the outbound path"},
 		{name: "mtu black hole below knet_mtu", setup: func(s *scene) {
 			l := s.linesTo("b1", nil)[0]
 			l.full, l.largest = stats.Full{Size: 1472, Sent: 20}, size.Result{Out: 1392, Both: 1392, Most: 1472}

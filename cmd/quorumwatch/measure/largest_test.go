@@ -23,9 +23,9 @@ func TestLargest(t *testing.T) {
 		text      string
 	}{
 		"no limit":        {both: 9216, text: "up to 9244 bytes pass; larger ones were not tried"},
-		"on the way out":  {out: simnet.Link{MTU: 1460}, both: 1432, text: "up to 1460 bytes pass, larger ones are lost on the way there"},
-		"on the way back": {back: simnet.Link{MTU: 1500, BlackHole: true}, both: 1472, text: "up to 1500 bytes pass, larger ones are lost on the way back"},
-		"both ways":       {out: simnet.Link{MTU: 8950}, back: simnet.Link{MTU: 1500}, both: 1472, text: "up to 8950 bytes pass on the way there, and up to 1500 on the way back"},
+		"on the way out":  {out: simnet.Link{MTU: 1460}, both: 1432, text: "up to 1460 bytes pass; larger ones are lost on the outbound path"},
+		"on the way back": {back: simnet.Link{MTU: 1500, BlackHole: true}, both: 1472, text: "up to 1500 bytes pass; larger ones are lost on the return path"},
+		"both ways":       {out: simnet.Link{MTU: 8950}, back: simnet.Link{MTU: 1500}, both: 1472, text: "up to 8950 bytes pass on the outbound path, and of up to 1500 bytes on the return path"},
 		"no answer":       {silent: true, text: "does not answer"},
 	} {
 		t.Run(name, func(t *testing.T) {

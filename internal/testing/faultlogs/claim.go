@@ -29,23 +29,23 @@ var (
 	nodeName = regexp.MustCompile(`[a-z]\d|qnetd`)
 	oneLink  = regexp.MustCompile(`(?:^Link|on link) (\d)`)
 
-	oneGroup  = regexp.MustCompile(`between each two of ` + list)
+	oneGroup  = regexp.MustCompile(`between every pair of ` + list)
 	twoGroups = regexp.MustCompile(`between ` + list + ` on one side and ` + list + ` on the other|between ([a-z]\d) and (?:each of ` + list + `|([a-z]\d))`)
 
 	// aboutNodes are the sentences that blame nodes.
 	aboutNodes = regexp.MustCompile(strings.Join([]string{
 		`^` + list + ` (?:stalled|disappeared|left the cluster cleanly|stopped suddenly|restarted|ran out of memory)`,
 		`^Contact with ` + list + ` was lost`,
-		`^Somebody \w+ Corosync, .* on ` + list,
-		`^Corosync (?:stopped suddenly|had ended) on ` + list,
-		`^(?:Corosync, the program|pmxcfs|Somebody stopped pmxcfs)[^.]*? on ` + list,
+		`^Somebody \w+ Corosync on ` + list,
+		`^Corosync (?:stopped suddenly|had stopped) on ` + list,
+		`^(?:Corosync crashed|Corosync exited cleanly|pmxcfs|Somebody stopped pmxcfs)[^.]*? on ` + list,
 		`^The disk of ` + list,
-		`^The QDevice gives no vote to ` + list,
+		`^The QDevice is not providing its vote to ` + list,
 	}, "|"))
 
 	// aboutNoPlace are the sentences that say where something was logged, and blame nobody.
-	aboutNoPlace = regexp.MustCompile(`These logs show that trouble, but not its cause|[Tt]hese logs do not show (why|where|what held)` +
-		`|that quorumwatch does not know|^Some messages between the nodes|^The server of the QDevice|^The QDevice gives no vote[.,]`)
+	aboutNoPlace = regexp.MustCompile(`These logs show that problem, but not its cause|[Tt]hese logs do not show (why|where|what delayed)` +
+		`|that quorumwatch does not recognize|^Some messages between the nodes|^The QDevice server|^The QDevice is not providing its vote[.,]`)
 )
 
 // read finds the claim of an incident. It is an error if the sentences are not understood.

@@ -103,7 +103,7 @@ func (f Fault) pairs() [][2]string { return pairsOf(f.Nodes, f.Peers) }
 // supports reports whether a fault has the cause of a claim, and all that the claim blames was hit.
 func (r Run) supports(c claim) bool {
 	// The log of the last node that runs is that of a node that is cut off, so it is right to name both.
-	if f := r.Faults[0]; f.Kind == PowerLoss && strings.Contains(c.Text, "looks the same if all other nodes lost their power") {
+	if f := r.Faults[0]; f.Kind == PowerLoss && strings.Contains(c.Text, "would look the same if all other nodes had lost power") {
 		return len(f.Nodes) == len(r.Logs)-1
 	}
 

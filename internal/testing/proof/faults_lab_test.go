@@ -85,7 +85,7 @@ func labFaults() []cell {
 		{name: "50 ms more each way", lasts: 30 * time.Second, rules: between(impair.Rule{Delay: 50 * time.Millisecond}), want: none},
 		{name: "large packets vanish", lasts: 40 * time.Second, rules: between(impair.Rule{MTU: 1400}), want: map[string]string{"4,5": "mtu"}, names: "up to 1400 bytes pass"},
 		{name: "large packets vanish in one direction", lasts: 40 * time.Second, rules: []impair.Rule{{From: []string{"a"}, To: []string{"b"}, MTU: 1400}},
-			want: map[string]string{"4,5": "mtu"}, names: "up to 1400 bytes pass, larger ones are lost on the way there"},
+			want: map[string]string{"4,5": "mtu"}, names: "up to 1400 bytes pass; larger ones are lost on the outbound path"},
 		{name: "large packets are late", lasts: 40 * time.Second, rules: between(impair.Rule{MinSize: 1000, Delay: 800 * time.Millisecond}), want: delay, names: "longer than small ones"},
 		{name: "a firewall for other ports", lasts: 30 * time.Second, want: none, names: "a firewall drops probes from other source ports",
 			do: firewall("b2", "udp dport 5412 udp sport != 5412 drop", 25*time.Second)},

@@ -42,16 +42,16 @@ func TestBrowser(t *testing.T) {
 		found := readRecord(p, p.Node(1))[0]
 		visit("tolerated", map[string][]string{
 			"front": {"which Corosync tolerates"},
-			"sheet": {"It has not ended", found.sheet.Lead, "corosync.conf has changed the timers"},
-			"month": {"so far (open)", "The worst line is link 0 to site b"},
+			"sheet": {"Still ongoing", found.sheet.Lead, "corosync.conf has changed the timers"},
+			"month": {"so far (open)", "The worst link is link 0 to site b"},
 		})
 
 		until(repair + time.Minute)
 		found = readRecord(p, p.Node(1))[0]
 		visit("repaired", map[string][]string{
 			"front": {found.Fault.Past.String()[1:]},
-			"sheet": {"It is over", found.sheet.Lead, "last sign"},
-			"month": {"The worst line is link 0 to site b"},
+			"sheet": {"Ended.", found.sheet.Lead, "last sign"},
+			"month": {"The worst link is link 0 to site b"},
 		})
 	})
 }
