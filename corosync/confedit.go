@@ -12,7 +12,7 @@ import (
 // away keeps the old file. When it returns, its Corosync joins, sees the newer config_version, and exits (exec/cmap.c).
 
 // EditRule is the rule in words.
-const EditRule = "corosync.conf may change only while every node is a member"
+const EditRule = "corosync.conf may only be changed while every node is a member"
 
 // EditFirstStep returns the step that comes before a change while these nodes are absent.
 func EditFirstStep(absent []string) string {

@@ -13,8 +13,8 @@ var portRules = []Rule{
 	{
 		Code:  "probe-port",
 		Finds: "a link uses one of the agents' UDP ports: probe.port and the seven after it, by default 5412 to 5419. Link 7 uses 5412 unless it has an mcastport",
-		Why:   "The agents give way, so probes may need another rule in the firewall.",
-		Fix:   "set probe.port on all nodes so that the ports do not overlap; otherwise let the named port pass the firewall",
+		Why:   "The agents then use another port, so their probes may need an additional firewall rule.",
+		Fix:   "set probe.port on all nodes so that the ports do not overlap; otherwise allow the named port in the firewall",
 		check: checkProbePort,
 	},
 }

@@ -126,7 +126,7 @@ var hostRules = []Rule{
 		Code:  CodeSharedWithMigration,
 		Finds: "guests migrate over the network of a link; serious if this applies to every link",
 		Why:   "A migration can saturate a port for minutes and delay the token on both nodes.",
-		Fix:   "set another network for migrations (Datacenter, Options, Migration settings); a limit of their bandwidth only lessens the harm",
+		Fix:   "set another network for migrations (Datacenter, Options, Migration settings); a bandwidth limit only reduces the risk",
 		check: func(c *check) {
 			var shared []int // links
 			free := false    // there is another link
@@ -149,7 +149,7 @@ var hostRules = []Rule{
 		Code:  CodePortSlow,
 		Finds: "a port runs below 1 Gbit/s, or at half duplex",
 		Why:   "Proxmox VE recommends at least 1 Gbit/s. A port that negotiates less usually has a faulty cable or connector.",
-		Fix:   "replace the cable, check the switch port",
+		Fix:   "replace the cable, and check the switch port",
 		check: func(c *check) {
 			for link, p := range c.ports() {
 				switch {

@@ -22,8 +22,8 @@ var linkRules = []Rule{
 	{
 		Code:  CodeSingleLink,
 		Finds: "the cluster has only one link; serious if HA is armed",
-		Why:   "Corosync needs a second link for redundancy. With a single link and knet's default timers, an outage of 0.15 T can lose the token and one of 0.4 T always does, because knet keeps the link down for longer than the outage lasts.",
-		Fix:   "add a link over other hardware: another switch, not only another network card",
+		Why:   "Corosync needs a second link for redundancy. With a single link and knet's default timers, an outage of 15 % of the token timeout can cause a token timeout, and one of 40 % always does, because knet keeps the link down for longer than the outage lasts.",
+		Fix:   "add a second link on separate hardware: use another switch, not only another network card",
 		edits: true,
 		check: func(c *check) {
 			if len(c.Config.Links) != 1 || len(c.Config.Nodes) < 2 {
@@ -32,9 +32,9 @@ var linkRules = []Rule{
 			const unit = 10 * time.Millisecond
 			link, t := c.Config.Links[0], c.Config.Timeouts()
 			if safe := t.SafeGap(link.Params.Timeouts(t.Token), 0); safe > t.SafeDowntime() {
-				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may lose the token", link.Number, safe.Round(unit))
+				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may cause a token timeout", link.Number, safe.Round(unit))
 			} else {
-				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may lose the token, one of %s will",
+				c.add(c.Armed, finding.LinkSubject(link.Number), nil, "link %d is the only link: an outage of %s may cause a token timeout, and one of %s will",
 					link.Number, t.SafeDowntime().Round(unit), t.FatalDowntime().Round(unit))
 			}
 			if c.Armed {
@@ -78,7 +78,7 @@ var linkRules = []Rule{
 	{
 		Code:  "link-mode-rr",
 		Finds: "packets alternate between the links (round robin), or Corosync still uses several links although the file has link_mode: passive",
-		Why:   "Links with different delays reorder the ring's packets, and a link that loses packets affects every message.",
+		Why:   "Links with different latencies reorder the ring's packets, and a link that loses packets affects every message.",
 		Fix:   "set link_mode to passive. " + RestartFor("link_mode", true),
 		edits: true,
 
@@ -96,14 +96,14 @@ var linkRules = []Rule{
 	{
 		Code:  "ring-overlay",
 		Finds: "ring addresses are in a range that overlay VPNs such as Tailscale give out: 100.64.0.0/10 or fd7a:115c:a1e0::/48",
-		Why:   "An overlay VPN adds delay, carries smaller packets (1280 bytes with Tailscale), and changes to a relay without notice if the direct path fails. Other networks may use the first range, too.",
+		Why:   "An overlay VPN adds latency, carries smaller packets (1280 bytes with Tailscale), and changes to a relay without notice if the direct path fails. Other networks may use the first range, too.",
 		Fix:   "use addresses outside the VPN if there is such a path; otherwise measure it with 'quorumwatch check' before HA is armed",
 		check: func(c *check) {
 			for _, link := range c.Config.Links {
 				known := slices.ContainsFunc(c.Interfaces, func(i nic.Interface) bool { return i.Link == link.Number }) // link-tunnel uses the real interface
 				if network := overlayOf(c.Config, link.Number); network.IsValid() && !known {
 					c.add(false, finding.LinkSubject(link.Number), evidence{"network": network.String()},
-						"link %d probably runs through a VPN, so delay, small packets and relays matter: it has addresses in %s", link.Number, network)
+						"link %d probably runs through a VPN, which can add latency, reduce the MTU and use relays: it has addresses in %s", link.Number, network)
 				}
 			}
 		},

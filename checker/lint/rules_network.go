@@ -120,7 +120,7 @@ var networkRules = []Rule{
 				if r.least < r.most {
 					small := slices.DeleteFunc(r.nodes, func(id uint32) bool { return r.mtu[id] == r.most })
 					c.add(true, r.subject(), evidence{"nodes": c.names(small)},
-						"on link %d knet's MTU to %s is only %d bytes, to others %d", r.link, c.nodeList(small), r.least, r.most)
+						"on link %d knet's MTU to %s is only %d bytes, but %d bytes to other nodes", r.link, c.nodeList(small), r.least, r.most)
 				}
 			}
 		},
@@ -128,7 +128,7 @@ var networkRules = []Rule{
 	{
 		Code:  "mtu-path",
 		Finds: "the path MTU that knet found to all nodes of a site is smaller than the MTU of this node's interface",
-		Why:   "Part of the path has a smaller MTU than the interface: a switch without jumbo frames, a tunnel or a provider's line. Large packets are lost while pings pass, until knet has found the path MTU, and again after each change of the path.",
+		Why:   "Part of the path has a smaller MTU than the interface: a switch without jumbo frames, a tunnel or a provider's network. Large packets are lost while pings pass, until knet has found the path MTU, and again after each change of the path.",
 		Fix:   "set the MTU of the interface to that of the path, or, while every node is a member, set knet_mtu (Corosync 3.1.7 and later)",
 		check: func(c *check) {
 			for _, r := range c.siteMTUs() {

@@ -22,13 +22,13 @@ var quorumRules = []Rule{
 		edits: true,
 		check: func(c *check) {
 			if q := c.quorum; len(q.NodeVotes) >= 4 && q.Device == nil && !q.AutoTieBreaker && !q.TwoNode && q.Expected()%2 == 0 {
-				c.add(false, "quorum", nil, "%d votes and no QDevice: two halves of %d would both lose quorum", q.Expected(), q.Expected()/2)
+				c.add(false, "quorum", nil, "the cluster has %d votes and no QDevice: if it splits into two halves of %d votes, both will lose quorum", q.Expected(), q.Expected()/2)
 			}
 		},
 	},
 	{
 		Code:  CodeSiteDecides,
-		Finds: "the loss of one site, configured or detected from round-trip times, costs all others their quorum",
+		Finds: "the failure of one site leaves all other sites without quorum; sites are configured, or detected from their latency",
 		Why:   "If this site fails, all other sites lose quorum too and cannot take over its guests.",
 		Fix:   "distribute the votes so that no site has half of them or more; place a QDevice at a third site",
 		edits: true,
@@ -41,7 +41,7 @@ var quorumRules = []Rule{
 				}
 				if r := c.quorum.Split(votequorum.History{}, [][]uint32{rest})[0]; !r.Quorate {
 					c.add(true, "site "+site, evidence{"nodes": c.names(sites[site])},
-						"without site %s, %d of %d votes remain, and quorum needs %d", site, r.Votes, r.Expected, r.Needed)
+						"if site %s fails, only %d of %d votes will remain, and quorum needs %d", site, r.Votes, r.Expected, r.Needed)
 				}
 			}
 		},
@@ -78,7 +78,7 @@ var quorumRules = []Rule{
 		Code:   "two-node-cut",
 		threat: SplitBrain,
 		Finds:  "with two_node, both nodes of a Proxmox VE cluster keep quorum when they lose each other",
-		Why:    "Proxmox VE fences only a node without quorum. After a cut both nodes keep running, and each may start the guests of the other.",
+		Why:    "Proxmox VE fences only a node without quorum. After a network partition, both nodes keep running, and each may start the guests of the other.",
 		Fix:    "remove two_node, and add a QDevice (pvecm qdevice setup)",
 		edits:  true,
 		check: func(c *check) {
@@ -87,7 +87,7 @@ var quorumRules = []Rule{
 				return
 			}
 			if sides := q.Split(votequorum.History{}, [][]uint32{nodes[:1], nodes[1:]}); sides[0].Quorate && sides[1].Quorate {
-				c.add(true, "quorum", nil, "two_node: after a cut both nodes keep quorum, and guests may run twice")
+				c.add(true, "quorum", nil, "with two_node, both nodes will keep quorum in a network partition, so guests may run twice")
 			}
 		},
 	},
@@ -95,7 +95,7 @@ var quorumRules = []Rule{
 		Code:   CodeTwoNodes,
 		threat: QuorumLoss,
 		Finds:  "the cluster has two nodes and no third vote",
-		Why:    "If both nodes have one vote, the loss of either stops the other; if the votes differ, the loss of the node with more votes does.",
+		Why:    "If both nodes have one vote, each loses quorum when the other fails. If the votes differ, the cluster loses quorum when the node with more votes fails.",
 		Fix:    "add a QDevice (pvecm qdevice setup); two_node is not an alternative if HA runs",
 		edits:  true,
 
@@ -109,12 +109,12 @@ var quorumRules = []Rule{
 			heavy, light := nodes[:1], nodes[1:]
 			switch a, b := q.NodeVotes[nodes[0]], q.NodeVotes[nodes[1]]; {
 			case a == b:
-				c.add(true, "quorum", nil, "two nodes and no third vote: the loss of either node stops the other")
+				c.add(true, "quorum", nil, "there are two nodes and no third vote: if either node fails, the other will lose quorum")
 				return
 			case a < b:
 				heavy, light = light, heavy
 			}
-			c.add(false, "quorum", nil, "two nodes and no third vote: the loss of %s stops %s", c.names(heavy), c.names(light))
+			c.add(false, "quorum", nil, "there are two nodes and no third vote: if %s fails, %s will lose quorum", c.names(heavy), c.names(light))
 		},
 	},
 	{
@@ -132,12 +132,12 @@ var quorumRules = []Rule{
 	{
 		Code:  CodeDeviceOdd,
 		Finds: "the cluster has a QDevice and an odd number of nodes",
-		Why:   "With an odd number of nodes the device has one vote less than all nodes together. If it fails, the loss of a single node costs quorum.",
+		Why:   "With an odd number of nodes the device has one vote less than all nodes together. If it fails, the failure of a single node is enough to lose quorum.",
 		Fix:   "remove the device, or add a node and set it up again",
 		edits: true,
 		check: func(c *check) {
 			if q, nodes := c.quorum, c.quorum.Nodes(); len(nodes)%2 == 1 && q.DeviceVotes() > 1 {
-				c.add(true, "quorum.device", nil, "a QDevice with %d votes and %d nodes: if the device fails, %s may fail",
+				c.add(true, "quorum.device", nil, "the QDevice has %d votes in a cluster of %d nodes: if it fails, the cluster will tolerate the failure of %s",
 					q.DeviceVotes(), len(nodes), format.Count(q.Spare(votequorum.History{}, nodes, false).Nodes, "node"))
 			}
 		},
@@ -185,7 +185,7 @@ var quorumRules = []Rule{
 	{
 		Code:  CodeDeviceSync,
 		Finds: "token + consensus + the QDevice's sync_timeout take more than " + format.Round(proxmox.SafeFreeze) + ", the time that Proxmox VE's HA guarantees before it fences nodes",
-		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + format.Round(corosync.DefaultSyncTimeout) + ") for the answer of the QDevice, and the cluster is frozen meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to be fenced.",
+		Why:   "After each change of the membership, votequorum waits up to sync_timeout (" + format.Round(corosync.DefaultSyncTimeout) + ") for the answer of the QDevice, and the cluster stalls meanwhile. The answer usually arrives within one to three seconds. If the server is unreachable too, the wait may be long enough for armed nodes to be fenced.",
 		Fix:   "reduce quorum.device.sync_timeout, for example to 10000 ms, or shorten the token timeout",
 		edits: true,
 		check: func(c *check) {
@@ -193,7 +193,7 @@ var quorumRules = []Rule{
 			if !c.Proxmox || d == nil || freeze > proxmox.SafeFreeze || freeze+d.SyncTimeout <= proxmox.SafeFreeze { // fence-budget reports the third case
 				return
 			}
-			c.add(true, "quorum.device", nil, "a failure may freeze the cluster for %s, including %s of waiting for the QDevice", freeze+d.SyncTimeout, d.SyncTimeout)
+			c.add(true, "quorum.device", nil, "a failure may stall the cluster for %s, including %s of waiting for the QDevice", freeze+d.SyncTimeout, d.SyncTimeout)
 			c.detail("nodes may be fenced after %s", proxmox.SafeFreeze)
 		},
 	},

@@ -21,11 +21,11 @@ var timerRules = []Rule{
 	{
 		Code:  CodeFenceBudget,
 		Finds: "token, consensus and synchronization take more than the recommended " + format.Round(proxmox.MaxFreeze) + " (Proxmox VE's HA allows " + format.Round(proxmox.SafeFreeze) + "); without Proxmox VE, more than " + format.Round(proxmox.WatchdogTimeout),
-		Why:   "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + format.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + format.Round(proxmox.LRMRound) + " old when the freeze begins.",
+		Why:   "After the failure of a node or path the cluster stalls for the token timeout, the consensus timeout and the synchronization. HA cannot renew its locks meanwhile, and an armed node fences itself about " + format.Round(proxmox.WatchdogTimeout) + " after the last renewal, even if it is healthy. That renewal may be " + format.Round(proxmox.LRMRound) + " old when the stall begins.",
 		Fix:   fmt.Sprintf("lower token_coefficient (Proxmox VE writes %d into new clusters) or token, and remove consensus; disarm HA while you change it", proxmox.TokenCoefficient.Milliseconds()),
 		edits: true,
 
-		plainWhy: "After the failure of a node or path the cluster is frozen for token, consensus and synchronization. Locks, shared file systems and the recovery of services wait that long.",
+		plainWhy: "After the failure of a node or path the cluster stalls for the token timeout, the consensus timeout and the synchronization. Locks, shared file systems and the recovery of services wait that long.",
 		plainFix: "lower token or token_coefficient and remove consensus, unless the applications tolerate that",
 
 		check: func(c *check) {
@@ -39,14 +39,14 @@ var timerRules = []Rule{
 			} else if frozen > proxmox.SafeFreeze {
 				limit = fmt.Sprintf("with Proxmox VE's HA, which allows %s, healthy nodes may be fenced too", format.Round(proxmox.SafeFreeze))
 			}
-			c.add(true, "totem.token", nil, "a dead node or path freezes the cluster of %d nodes for %s", nodes, frozen)
+			c.add(true, "totem.token", nil, "the failure of a node or path would stall the cluster of %d nodes for %s", nodes, frozen)
 			c.detail("%s", limit)
 		},
 	},
 	{
 		Code:  "token-coefficient",
 		Finds: "a cluster of eight nodes or more uses Corosync's default token_coefficient",
-		Why:   "With Corosync's default of " + format.Time(totem.Params{}.Coefficient()) + ", the freeze after a failure grows by " + format.Time(freezePerNode) + " with each node. A smaller coefficient shortens it, but the cluster then tolerates shorter disturbances of the network: check the margin first.",
+		Why:   "With Corosync's default of " + format.Time(totem.Params{}.Coefficient()) + ", the stall after a failure grows by " + format.Time(freezePerNode) + " with each node. A smaller coefficient shortens it, but the cluster then tolerates only shorter interruptions of the network: check the margin first.",
 		Fix:   fmt.Sprintf("try token_coefficient: %d in `quorumwatch plan` and `quorumwatch advise`", proxmox.TokenCoefficient.Milliseconds()),
 		edits: true,
 		check: func(c *check) {
@@ -57,7 +57,7 @@ var timerRules = []Rule{
 			better := now
 			better.TokenCoefficient = &less
 			c.add(false, "totem.token_coefficient", nil,
-				"%d nodes with Corosync's default token_coefficient freeze for %s after a failure", len(c.Config.Nodes), c.freeze(now))
+				"%d nodes with Corosync's default token_coefficient would stall for %s after a failure", len(c.Config.Nodes), c.freeze(now))
 			c.detail("with %d ms it would be %s", less.Milliseconds(), c.freeze(better))
 		},
 	},
@@ -76,8 +76,8 @@ var timerRules = []Rule{
 	{
 		Code:  CodeFailoverLate,
 		Finds: "the timers of knet and the token's retransmits add up to more than the token timeout",
-		Why:   "When a link dies, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first: a second link does not save the token.",
-		Fix:   "use a longer token, or a knet_ping_timeout of less than half of the token timeout, as is the default",
+		Why:   "When a link fails, knet has to detect it, and the token has to be sent again over another link, before the token timeout expires. With these timers it expires first, so the second link does not prevent a token timeout.",
+		Fix:   "use a longer token timeout, or a knet_ping_timeout of less than half of the token timeout, as is the default",
 		edits: true,
 		check: func(c *check) {
 			t := c.Config.Timeouts()
@@ -86,7 +86,7 @@ var timerRules = []Rule{
 				noticed := l.Params.Timeouts(t.Token).EffectiveTimeout()
 				if worst := noticed + t.TokenRetransmit + t.Hold; worst > t.Token && len(c.Config.Links) > 1 {
 					c.add(true, finding.LinkSubject(l.Number), evidence{"knet_ping_timeout": noticed, "token_retransmit": t.TokenRetransmit, "hold": t.Hold},
-						"the token may need %s to move from link %d to another when link %d dies, but the token timeout is %s", worst, l.Number, l.Number, t.Token)
+						"failover from link %d to another link may take %s, but the token timeout is %s", l.Number, worst, t.Token)
 				}
 			}
 		},
@@ -179,7 +179,7 @@ func (c *check) staleMember() {
 		return
 	}
 
-	const fault = "a node that joins and leaves at once can hang pmxcfs on all nodes, which are then fenced"
+	const fault = "a node that joins and leaves again immediately can hang pmxcfs on all nodes, which would then be fenced"
 	fix := fmt.Sprintf("%s-pve%d", staleMemberRelease, staleMemberRevision)
 
 	switch revision, known := pveRevision(cmp.Or(c.Package, version)); {
@@ -188,7 +188,7 @@ func (c *check) staleMember() {
 		c.detail("%s has the fix", fix)
 	case !known:
 		c.add(false, "corosync package", nil, "Corosync before %s: %s", fix, fault)
-		c.detail("`dpkg-query -W corosync` shows the version here")
+		c.detail("`dpkg-query -W corosync` shows the installed version")
 	}
 }
 

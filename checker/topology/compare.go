@@ -25,7 +25,7 @@ func (m *merger) votes() {
 	}
 	for _, v := range q.Votes {
 		if configured, ok := m.c.Quorum.NodeVotes[v.ID]; ok && v.ID != 0 && configured != v.Votes {
-			m.report(NodeVotes, m.nodeName(v.ID), "%s has %s in the running cluster, %d in the file", m.nodeName(v.ID), format.Count(v.Votes, "vote"), configured)
+			m.report(NodeVotes, m.nodeName(v.ID), "%s has %s in the running cluster, but %d in the file", m.nodeName(v.ID), format.Count(v.Votes, "vote"), configured)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (m *merger) versions() {
 		case reloaded && runs != 0 && runs < mine && files[n.ID] == mine: // Its daemon read the file just before that was replaced.
 			m.report(RuntimeDrift, n.Name, "%s has missed the reload: its Corosync runs config_version %d, and its file has %d", n.Name, runs, mine)
 		case has != 0 && has != mine:
-			m.report(ConfigVersion, n.Name, "%s has config_version %d, the file here %d", n.Name, has, mine)
+			m.report(ConfigVersion, n.Name, "%s has config_version %d, but the file on this node has %d", n.Name, has, mine)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func (m *merger) restarts() {
 
 	slices.Sort(m.c.NeedRestart)
 	for _, id := range m.c.NeedRestart {
-		m.report(RuntimeDrift, m.nodeName(id)+"/netmtu", "%s runs with another netmtu than corosync.conf has, until its Corosync restarts: `quorumwatch advise` prints the steps", m.nodeName(id))
+		m.report(RuntimeDrift, m.nodeName(id)+"/netmtu", "%s runs with a different netmtu than corosync.conf has, until its Corosync restarts: `quorumwatch advise` prints the steps", m.nodeName(id))
 	}
 }
 
@@ -82,7 +82,7 @@ func (m *merger) tokens() {
 	for _, v := range slices.SortedFunc(slices.Values(m.in.Views), func(a, b mesh.PeerStatus) int { return cmp.Compare(a.Node, b.Node) }) {
 		alike := m.c.TimeoutsFrom == fromRuntime && v.Corosync && v.Relieved == m.c.Relief.Active()
 		if alike && v.Token != 0 && v.Token != m.c.Timeouts.Token {
-			m.report(TokenDiffers, m.nodeName(v.Node), "%s runs with a token timeout of %v, this node with %v", m.nodeName(v.Node), v.Token, m.c.Timeouts.Token)
+			m.report(TokenDiffers, m.nodeName(v.Node), "%s runs with a token timeout of %v, but this node runs with %v", m.nodeName(v.Node), v.Token, m.c.Timeouts.Token)
 		}
 	}
 }
@@ -102,10 +102,10 @@ func (m *merger) proxmoxVersion() {
 	switch {
 	case !m.in.Proxmox.Known(proxmox.PartConf) || theirs.Version == 0 || mine == 0:
 	case theirs.Version != mine:
-		m.report(ProxmoxConfig, "corosync.conf", "/etc/pve/corosync.conf has config_version %d, the file that Corosync reads here %d", theirs.Version, mine)
+		m.report(ProxmoxConfig, "corosync.conf", "/etc/pve/corosync.conf has config_version %d, but the file that Corosync reads on this node has %d", theirs.Version, mine)
 	case theirs.Digest != "" && m.in.Digest != "" && theirs.Digest != m.in.Digest:
 		m.report(ProxmoxConfig, "corosync.conf",
-			"/etc/pve/corosync.conf and the file that Corosync reads here have different contents under one config_version, %d: one was edited", mine)
+			"/etc/pve/corosync.conf and the file that Corosync reads here have different contents but the same config_version, %d, so one of them was edited", mine)
 	}
 }
 

@@ -68,7 +68,7 @@ func (r *Report) decide(in *Input) ground {
 func (r *Report) addObstacle(answer Answer, text, next string) {
 	switch r.Answer {
 	case Good:
-		r.Reasons = append(r.Reasons, "apart from that: "+r.Text)
+		r.Reasons = append(r.Reasons, "apart from that, "+r.Text)
 		r.Answer, r.Text = answer, text
 	case Unknown:
 		r.Reasons = append(r.Reasons, r.Text)
@@ -99,7 +99,7 @@ func (r *Report) word(g ground, in *Input) {
 	for _, w := range r.Last().Weak {
 		if w.Limit == LimitConfig && !in.Failures {
 			w.Text = w.Name + ": " + w.Text
-			r.Next = []string{"correct corosync.conf: 'quorumwatch lint' shows how"}
+			r.Next = []string{"correct corosync.conf; 'quorumwatch lint' shows how"}
 		}
 		names = append(names, w.Name)
 		texts = append(texts, w.Text)
@@ -107,16 +107,16 @@ func (r *Report) word(g ground, in *Input) {
 
 	switch {
 	case g == someChangesHelp:
-		r.Text = "no weak point with " + strings.Join(r.helpfulChanges(), ", or with ")
+		r.Text = "there is no weak point with " + strings.Join(r.helpfulChanges(), ", or with ")
 	case g == onlyMistakes:
-		r.Text = format.Count(len(names), "mistake") + " in corosync.conf"
+		r.Text = "corosync.conf has " + format.Count(len(names), "mistake")
 		r.Reasons = texts
 	case g == onlyTolerated:
-		r.Text = "repair the network: there is nothing to change in corosync.conf"
+		r.Text = "repair the network; there is nothing to change in corosync.conf"
 		r.Reasons, r.Next = []string{toleratedText(in.Tolerated)}, []string{repairTolerated}
 	case g == recordTooShort:
-		r.Text = fmt.Sprintf("not enough data: these settings have no weak point, "+
-			"but the record is only %s long, and at least %s are needed",
+		r.Text = fmt.Sprintf("not enough data: no weak point was found, "+
+			"but the trace covers only %s, and at least %s are needed",
 			format.Time(r.Record.Length.Duration()), format.Round(leastRecord))
 	case in.Failures:
 		r.wordFailures(g, names)
@@ -131,17 +131,17 @@ func (r *Report) word(g ground, in *Input) {
 func (r *Report) wordFailures(g ground, names []string) {
 	if g == noWeakPoint {
 		freeze := format.Time(r.Last().Timers.Freeze.Duration())
-		r.Text = "no single failure costs more than its own nodes and a freeze of " + freeze
+		r.Text = "a single failure would affect only the failed or isolated nodes, apart from a stall of up to " + freeze
 		return
 	}
 
-	r.Text = format.Count(len(names), "weak point") + ": " + strings.Join(names, ", ")
+	r.Text = "the cluster has " + format.Count(len(names), "weak point") + ": " + WeakTitles(names)
 }
 
 // wordAdvice words the answer about which settings to change. texts are those of the weak points.
 func (r *Report) wordAdvice(g ground, texts []string) {
 	if g == noWeakPoint {
-		r.Text = "nothing to change"
+		r.Text = "there is nothing to change"
 		return
 	}
 	r.Reasons = texts
@@ -151,10 +151,10 @@ func (r *Report) wordAdvice(g ground, texts []string) {
 		r.Text = r.Proposals[0].Text
 		if r.Record != nil && slices.ContainsFunc(r.Record.Links, func(l Loss) bool { return l.Loss >= highLoss }) {
 			r.Next = append(r.Next,
-				"settings only limit the damage, so repair the path too: 'quorumwatch check' evaluates the path itself")
+				"this setting only limits the damage, so also repair the link that loses packets; 'quorumwatch check' shows the loss on each path")
 		}
 	case r.Record != nil && r.Record.Lost > 0:
-		r.Text = "no setting helps: the path must be repaired"
+		r.Text = "repair the network; no Corosync setting helps against this packet loss"
 	default:
 		r.Text = "none of the tested settings helps"
 	}
@@ -163,9 +163,9 @@ func (r *Report) wordAdvice(g ground, texts []string) {
 // wordReplay words the answer about whether the token is lost. texts are those of the weak points.
 func (r *Report) wordReplay(g ground, texts []string) {
 	if g == noWeakPoint {
-		r.Text = "the token is never lost"
+		r.Text = "the simulation had no token timeout"
 		if r.Record != nil && len(r.Record.Downtimes) > 0 {
-			r.Text += ", except in " + format.Count(len(r.Record.Outages()), "outage") + " that this run leaves out"
+			r.Text += ", apart from " + format.Count(len(r.Record.Outages()), "network partition") + " that it left out"
 		}
 		return
 	}

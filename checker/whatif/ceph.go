@@ -202,7 +202,7 @@ func (c *Ceph) down() []Monitor {
 // String says where the monitors are, and what is assumed about them.
 func (c *Ceph) String() string {
 	if !c.examined() {
-		return "Ceph's quorum is not examined: no node is known for " + format.Plural(len(c.Unplaced), "monitor ", "monitors ") + format.List(c.Unplaced)
+		return "Ceph's quorum was not checked, because no node is known for " + format.Plural(len(c.Unplaced), "monitor ", "monitors ") + format.List(c.Unplaced)
 	}
 
 	var places []string

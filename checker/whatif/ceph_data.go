@@ -40,7 +40,7 @@ func (c *Ceph) PlaceData(data proxmox.CephData, hosts []Host) {
 	for _, name := range data.Hosts {
 		i := slices.IndexFunc(hosts, func(h Host) bool { return h.runs(proxmox.CephMonitor{Name: name}) })
 		if i < 0 {
-			c.Data = &proxmox.CephData{Unknown: "it has OSDs on " + name + ", which is no node"}
+			c.Data = &proxmox.CephData{Unknown: "it has OSDs on " + name + ", which is not a node of this cluster"}
 			return
 		}
 		c.Data.Hosts = append(c.Data.Hosts, hosts[i].Name)
@@ -58,10 +58,10 @@ func (c *Ceph) Unexamined() string {
 	case !c.examined():
 		return c.String()
 	case c.Data == nil:
-		return "Ceph's data is not examined"
+		return "Ceph's pools were not checked"
 	}
 
-	return "Ceph's data is not examined: " + c.Data.Unknown
+	return "Ceph's pools were not checked: " + c.Data.Unknown
 }
 
 // healthyData returns the pools without their degraded placement groups. Where these would have their missing copies is unknown.
@@ -95,7 +95,12 @@ func (c *Ceph) degraded() (names []string) {
 
 // poolsWithVerb returns "Ceph's pool vm blocks" or "Ceph's pools vm and ct block".
 func poolsWithVerb(names []string, singular, plural string) string {
-	return format.Plural(len(names), "Ceph's pool ", "Ceph's pools ") + format.Few(names) + " " + format.Plural(len(names), singular, plural)
+	return poolNames(names) + " " + format.Plural(len(names), singular, plural)
+}
+
+// poolNames returns "Ceph's pool vm" or "Ceph's pools vm and ct".
+func poolNames(names []string) string {
+	return format.Plural(len(names), "Ceph's pool ", "Ceph's pools ") + format.Few(names)
 }
 
 // pool is a proxmox.CephPool in the terms of a layout.

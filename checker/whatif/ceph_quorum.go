@@ -12,7 +12,7 @@ const LimitCeph = "Ceph"
 
 // cephAdvice is what helps against those of its monitors.
 const cephAdvice = "for Ceph, use at least three monitors, fewer than half of them at any one site, " +
-	"and a network that survives the loss of a switch or line"
+	"and a network that survives the failure of a switch or link"
 
 // seat is where one of Ceph's monitors or clients runs, in the terms of a layout.
 type seat struct {
@@ -60,19 +60,19 @@ func (l *layout) cephAfter(w *connectivity, nodes uint64) cephResult {
 	count := fmt.Sprintf("(%d of %d monitors, %d needed)", most, all, needed)
 	switch {
 	case loses == nodes && !rivals:
-		return cephResult{CephLost, "; but Ceph loses its quorum " + count}
+		return cephResult{CephLost, "; but that leaves Ceph without quorum " + count}
 	case loses != 0:
-		return cephResult{CephLost, "; but " + l.subject(loses, "loses", "lose") + " Ceph " + count}
+		return cephResult{CephLost, "; but " + l.named(loses) + " will have no access to Ceph " + count}
 	case len(blocked) > 0 && l.Ceph.HasStretchedPools():
-		return cephResult{CephBlocked, "; but " + poolsWithVerb(blocked, "blocks", "block") + ", with too few copies or with copies in too few sites"}
+		return cephResult{CephBlocked, "; but " + poolNames(blocked) + " will block I/O, with too few copies or with copies in too few sites"}
 	case len(blocked) > 0:
-		return cephResult{CephBlocked, "; but " + poolsWithVerb(blocked, "falls below min_size and blocks", "fall below min_size and block")}
+		return cephResult{CephBlocked, "; but " + poolNames(blocked) + " will be below min_size and block I/O"}
 	case rivals && l.Ceph.TieBreaker != "":
-		return cephResult{CephUndecided, "; but Ceph continues on one side only, and its tie breaker decides on which"}
+		return cephResult{CephUndecided, "; but Ceph will continue on one side only, which its tie breaker chooses"}
 	case rivals:
-		return cephResult{CephUndecided, "; but Ceph's monitors split, and their election decides which side keeps Ceph"}
+		return cephResult{CephUndecided, "; but Ceph's monitors will split, and their election decides which side keeps Ceph"}
 	case l.strandsOSDs(w):
-		return cephResult{CephUndecided, "; but Ceph may block: in stretch mode, the OSDs of a site need a monitor at that site"}
+		return cephResult{CephUndecided, "; but Ceph may block I/O: in stretch mode, the OSDs of a site need a monitor at that site"}
 	}
 
 	if w.nearDevice && w.device {
@@ -184,7 +184,7 @@ func cephWeakPoints(failures []Failure) (out []WeakPoint) {
 	for _, same := range Alike(failures) {
 		// A node that is cut off costs the others as much as one that fails.
 		if f := same[0]; f.Ceph.AtStake() && f.Kind != NodeCutOff {
-			out = append(out, WeakPoint{Limit: LimitCeph, Name: "Ceph with " + NameOf(same, failures), Text: f.Text, layout: true})
+			out = append(out, WeakPoint{Limit: LimitCeph, Name: "Ceph with " + NameOf(same, failures), Text: ifFails(same, failures), layout: true, conditional: true})
 		}
 	}
 

@@ -142,7 +142,12 @@ const (
 
 // Title returns the name of a limit as people read it. Name is promised to programs.
 func (l Limit) Title() string {
-	return cmp.Or(map[string]string{LimitOneWay: "one-way loss", LimitDelay: "round trip", LimitFence: "risk of a fence"}[l.Name], l.Name)
+	titles := map[string]string{
+		LimitPause: "host stalls", LimitOneWay: "one-way loss", LimitLoss: "packet loss", LimitDelay: "latency",
+		LimitVotes: "quorum votes", LimitFence: "fencing risk",
+	}
+
+	return cmp.Or(titles[l.Name], l.Name)
 }
 
 // Check compares a measurement with the requirements of Corosync. The answer follows from the limits:
@@ -326,17 +331,17 @@ func (c *check) lacks() string {
 	case len(c.unprobed()) > 0:
 		return fmt.Sprintf("link %d was not measured", c.unprobed()[0])
 	case answered < len(c.paths):
-		return fmt.Sprintf("%d of %d paths gave no answer", len(c.paths)-answered, len(c.paths))
+		return fmt.Sprintf("%d of %d paths did not answer", len(c.paths)-answered, len(c.paths))
 	case probes < leastProbes:
-		return fmt.Sprintf("only %d probes", probes)
+		return fmt.Sprintf("only %d probes were sent", probes)
 	case stalled > 0.1 && c.pause().Status != Pass && !c.NoHost:
 		return "this host stalled too often to measure"
 	case stalled > 0.1:
-		return "a path was not measured for " + format.Percent(stalled) + " of the time, as when a node or its agent is off, or is too busy"
+		return "a path was not measured for " + format.Percent(stalled) + " of the time, which happens when a node or its agent is down or overloaded"
 	case length < need-need/50:
-		return fmt.Sprintf("%s of probes, but a good answer requires %s", format.Round(length), format.Round(need))
+		return fmt.Sprintf("the measurement lasted %s, but GOOD requires %s", format.Round(length), format.Round(need))
 	case need >= 24*time.Hour && len(c.Load) == 0 && !c.NoHost:
-		return "a day without a backup, migration or replication: the path was not measured under load"
+		return "no backup, migration or replication ran, so the network was not measured under load"
 	}
 	return ""
 }

@@ -117,7 +117,7 @@ func (c *check) word(v checkVerdict) {
 	c.Text = text
 	c.Reasons = c.wordBasis()
 	if v.ground == tooSlow {
-		c.Reasons = append(c.Reasons, "the measurement is incomplete: "+c.lacks())
+		c.Reasons = append(c.Reasons, "the result is preliminary: "+c.lacks())
 	}
 
 	c.Check.Steps = c.withGeneralSteps(v.ground, steps)
@@ -139,11 +139,11 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 	case beyondLimit:
 		return v.limit.Title() + ": " + v.limit.Text, nil
 	case criticalNow:
-		return c.Critical.Title.String(), []NextStep{{Text: "fix that first, and check again", Command: "quorumwatch status"}}
+		return c.Critical.Title.String(), []NextStep{{Text: "fix this fault first, then check again", Command: "quorumwatch status"}}
 	case safeButFaulty:
 		return toleratedText(c.Tolerated), []NextStep{{Text: repairTolerated}}
 	case troubledLately:
-		return c.PastTrouble, []NextStep{{Text: "find what happened then, and repair that", Command: "quorumwatch incidents --since 7d"}}
+		return c.PastTrouble, []NextStep{{Text: "find out what happened at that time, and fix the cause", Command: "quorumwatch incidents --since 7d"}}
 	case routedAway:
 		return v.route.Title.String(), []NextStep{{Text: v.route.Advice}}
 	case tooSlow:
@@ -153,28 +153,28 @@ func (c *check) wordVerdict(v checkVerdict) (text string, next []NextStep) {
 		return c.wordLack()
 	}
 
-	text = "the lowest margin was " + format.Margin(1-c.Check.Share)
+	text = "all checks passed, and the lowest token margin was " + format.Margin(1-c.Check.Share)
 	if c.Last().cluster.sitesUnknown() {
 		text += "; " + SitesUnknown
 	}
 	if c.OfAgent { // The next step is then the first Todo, if there is one.
 		return text, nil
 	}
-	return text, []NextStep{{Text: "run an agent: the network can change"}}
+	return text, []NextStep{{Text: "run the agent on each node, because the network can change"}}
 }
 
 // stepsWithoutCure returns the steps for a limit that no change makes pass. Other timers may still limit the damage, and
 // advise proposes them for the same record.
 func (c *check) stepsWithoutCure() []NextStep {
-	repair := "repair that first, and check again"
+	repair := "repair the fault first, then check again"
 	if i := slices.IndexFunc(c.Proposals, func(p Proposal) bool { return p.After != nil }); i >= 0 && len(c.Absent) == 0 {
-		repair += ". Until then this limits the damage, as 'quorumwatch advise' shows: " + c.Proposals[i].Text
+		repair += ". Until then, this change limits the damage (see 'quorumwatch advise'): " + c.Proposals[i].Text
 	}
 
 	return []NextStep{
 		{Text: repair},
-		{Text: "otherwise: one cluster per site with replication or backups between them, " +
-			"or only a QDevice at the other site, which the token does not pass"},
+		{Text: "if you cannot, run one cluster per site with replication or backups between them, " +
+			"or keep only a QDevice at the other site, because the token does not travel to a QDevice"},
 	}
 }
 
@@ -184,9 +184,9 @@ func (c *check) wordLack() (text string, next []NextStep) {
 		return "not enough data: " + c.lacks(), nil
 	}
 
-	text = "no fault was measured, but that is not enough for a good answer: " + c.lacks()
+	text = "no fault was measured, but there is not enough data: " + c.lacks()
 	if l := firstWith(c.Check.Limits[measuredLimits:], Fail); l != nil {
-		text += ". The " + l.Name + " must change in any case"
+		text += ". The check \"" + l.Title() + "\" fails in any case"
 	}
 
 	step := c.measureLonger()
@@ -202,7 +202,7 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 		next = append(next, NextStep{Text: c.getAnswers()})
 	}
 	if slices.ContainsFunc(c.Proposals, func(p Proposal) bool { return p.After == nil }) {
-		next = append(next, NextStep{Text: "'quorumwatch plan' accepts the flags of each proposal, and shows all its effects"})
+		next = append(next, NextStep{Text: "to see all effects of a recommended change, pass its flags to 'quorumwatch plan'"})
 	}
 
 	if len(c.Absent) > 0 {
@@ -215,7 +215,7 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 	case c.Last().needsRepair():
 		return slices.Insert(next, 0, c.Last().repairStep())
 	case c.Danger != "":
-		return slices.Insert(next, 0, NextStep{Text: "end the present danger first", Command: "quorumwatch status"})
+		return slices.Insert(next, 0, NextStep{Text: "the cluster is not safe now, so deal with that first", Command: "quorumwatch status"})
 	case c.Answer == Change && !c.tolerated && ground != troubledLately && ground != tooSlow:
 		return append(next, NextStep{Text: "disarm HA, make the changes, and check again"})
 	}
@@ -236,7 +236,7 @@ func (c *check) measureLonger() NextStep {
 	if c.PeerFlags != "" {
 		step.Command += " " + c.PeerFlags
 	} else {
-		step.Otherwise = "set trace.keep of the agent to that time, and check later"
+		step.Otherwise = "set trace.keep of the agent to that time, and check again when it has passed"
 	}
 	return step
 }
@@ -244,7 +244,7 @@ func (c *check) measureLonger() NextStep {
 // getAnswers returns the step that makes silent paths answer.
 func (c *check) getAnswers() string {
 	if c.PeerFlags != "" {
-		return "run 'quorumwatch reflect' at the other end, use the code or key that it has, and open its UDP port"
+		return "run 'quorumwatch reflect' at the other end, use its code or key, and open its UDP port"
 	}
 
 	return "run an agent on every node, or `quorumwatch reflect --key-file " + input.ShellWord(c.Cluster.Conf.KeyFile) +
@@ -255,7 +255,7 @@ func (c *check) getAnswers() string {
 func (c *check) wordBasis() []string {
 	load := format.Count(len(c.Load), "backup, migration or replication job") + " during that time"
 	if c.NoHost {
-		load = "no data about backups or migrations: make sure that the measurement covers one"
+		load = "no data about backups or migrations (make sure that the measurement includes one)"
 	}
 
 	paths := " on " + format.Count(c.answered(), "path")
@@ -264,19 +264,19 @@ func (c *check) wordBasis() []string {
 	}
 
 	length := format.Round(c.Check.Length.Duration())
-	reasons := []string{fmt.Sprintf("%s of %s: %d probes%s, %s", length, cmp.Or(c.Source, "probes"), c.probes(), paths, load)}
+	reasons := []string{fmt.Sprintf("%s, from %s: %d probes%s, %s", length, cmp.Or(c.Source, "probes"), c.probes(), paths, load)}
 	if c.Stopped {
-		reasons = append(reasons, "the measurement was interrupted: this is the answer so far")
+		reasons = append(reasons, "the measurement was interrupted, so this is the result so far")
 	}
 	reasons = append(reasons, c.Missing...)
 	if c.PeerFlags != "" && c.Cluster.Conf.File != Planned && slices.Contains(c.Cluster.sites(), PeerSite) {
-		reasons = append(reasons, "each --peer counts as one more node, at the site '"+PeerSite+"'. If a peer stands for a site, "+
+		reasons = append(reasons, "each --peer counts as one more node, at the site '"+PeerSite+"'. If a peer represents a whole site, "+
 			"save this answer with --json, and pass it to 'quorumwatch plan --measured' with the nodes of that site")
 	}
 
 	if r := c.Record; r != nil && r.Lost > 0 && r.Length < format.Seconds(shortRecord) {
-		reasons = append(reasons, "the model repeats this short record, so its rates can differ from those of replay; "+
-			"their intervals are based on the measured time")
+		reasons = append(reasons, "the simulation repeats this short trace, so its rates can differ from those of 'quorumwatch replay'; "+
+			"their confidence intervals are based on the measured time")
 	}
 	return reasons
 }

@@ -40,7 +40,7 @@ func (c *check) addEarlier() {
 
 	if e.Length > e.Excerpt+time.Second {
 		c.Missing = append(c.Missing, fmt.Sprintf(
-			"of the first %s only the counts and the worst and the last minutes were kept (%s): the model's rates can be too high",
+			"of the first %s, only the totals, the worst minutes and the last minutes were kept (%s), so the simulated rates can be too high",
 			format.Round(e.Length), format.Round(e.Excerpt)))
 	}
 }

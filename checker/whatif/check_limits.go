@@ -19,28 +19,28 @@ func (c *check) limits() {
 		}
 	}
 	if v.Gap = c.gap; last.Ring != nil && last.Ring.WorstGap > c.gap {
-		v.Gap, v.Where = last.Ring.WorstGap, "a wait for the token in the model"
+		v.Gap, v.Where = last.Ring.WorstGap, "a simulated wait for the token"
 	}
 	v.Share = min(1, float64(v.Gap)/float64(last.Timers.Token))
 	freeze := last.Timers.Freeze.Duration()
-	fence := Limit{Name: LimitFence, Status: Warn, Text: fmt.Sprintf("a failure stops the cluster for %s; a watchdog allows %s",
+	fence := Limit{Name: LimitFence, Status: Warn, Text: fmt.Sprintf("a failure would stall the cluster for %s, and the HA watchdog allows %s",
 		format.Round(freeze), format.Round(proxmox.SafeFreeze))}
 	if freeze > proxmox.SafeFreeze {
 		fence.Status = Fail
 	}
 	v.Limits = []Limit{
 		c.pause(), c.mtu(), c.oneWay(), c.loss(), c.delay(),
-		c.weak(Limit{Name: LimitLinks, Status: Warn, Text: format.Count(len(last.Layout.Links), "link")}, "shorter knet_ping_timeout, or a longer token"),
-		c.weak(Limit{Name: LimitVotes, Status: Fail, Text: fmt.Sprintf("no single failure costs all nodes their quorum; %d of %d nodes may be lost at once",
+		c.weak(Limit{Name: LimitLinks, Status: Warn, Text: format.Count(len(last.Layout.Links), "link")}, "reduce knet_ping_timeout, or increase the token timeout"),
+		c.weak(Limit{Name: LimitVotes, Status: Fail, Text: fmt.Sprintf("no single failure would leave the whole cluster without quorum; %d of %d nodes can fail at the same time",
 			last.Layout.SpareNodes, len(c.Cluster.Nodes))},
-			"a QDevice at a third site, or a third site with votes"),
-		c.weak(fence, "fewer nodes, or a shorter token"),
+			"add a QDevice or a node at a third site"),
+		c.weak(fence, "reduce the token timeout or the number of nodes"),
 		c.config(),
 	}
 	c.presentLimits()
 	if c.Danger != "" { // The timers leave a watchdog enough time only in a healthy cluster.
 		i := slices.IndexFunc(v.Limits, func(l Limit) bool { return l.Name == LimitFence })
-		v.Limits[i] = Limit{Name: LimitFence, Status: Fail, Text: "the cluster is not safe now: " + c.Danger, Cure: "do what 'quorumwatch status' says"}
+		v.Limits[i] = Limit{Name: LimitFence, Status: Fail, Text: "the cluster is not safe now: " + c.Danger, Cure: "follow the recommended action of 'quorumwatch status'"}
 	}
 	if c.answered() == 0 {
 		for i := range v.Limits[:measuredLimits] {
@@ -69,7 +69,7 @@ func (c *check) presentLimits() {
 		case (linkFault || voteFault) && faults != "":
 			l.rest, l.onlyFaults = l.Text, l.Status == Pass
 			l.Text = faults + "; " + l.Text
-			l.Cure = "repair that, and check again"
+			l.Cure = "repair the fault, then check again"
 			if l.Status == Pass {
 				l.Status = Warn
 			}
@@ -78,7 +78,7 @@ func (c *check) presentLimits() {
 			for _, p := range present.Down {
 				links = append(links, p.Link)
 			}
-			l.Cure = "repair " + format.DownLinks(links) + ", and check again"
+			l.Cure = "repair " + format.DownLinks(links) + ", then check again"
 		case l.Name == LimitLinks && l.Status == Pass && len(present.Unobserved) > 0 && len(last.Layout.Missing) > 0:
 			l.Text += "; " + last.Layout.Missing[0]
 		}
@@ -99,9 +99,9 @@ func (c *check) pause() Limit {
 	switch {
 	case c.Pause >= c.Last().cluster.Timeouts.SchedulingPause():
 		l.Status = Fail
-		l.Text += ": that alone causes a token loss"
+		l.Text += ", which is enough to cause a token timeout"
 	case share >= 0.25:
-		l.Status, l.Cure = Warn, "find what stalls this host: overcommitted processors, I/O, its hypervisor"
+		l.Status, l.Cure = Warn, "find out why this host stalls; check for overcommitted CPUs, slow I/O or a busy hypervisor"
 	}
 	return l
 }
@@ -113,12 +113,12 @@ func (c *check) mtu() Limit {
 		switch {
 		case p.blackHole():
 			l.Status = Fail
-			l.Text = fmt.Sprintf("link %d to %s: packets of %d bytes are lost (%d of %d), small ones pass",
+			l.Text = fmt.Sprintf("link %d to %s drops packets of %d bytes (%d of %d), while small ones pass",
 				p.Link, p.Peer, p.FullBytes, p.Full.Lost(), p.Full.Sent)
 			if p.Note != "" {
 				l.Text += ": " + p.Note
 			}
-			l.Cure = "make the path support the MTU of its interfaces, or lower that at both ends; until then set totem.knet_mtu to a size that passes"
+			l.Cure = "make the path support the MTU of its interfaces, or lower the MTU at both ends; until then, set totem.knet_mtu to a size that passes"
 			return l
 		case l.Status == NotKnown && p.Full != nil && p.Full.Received >= 3:
 			l.Status, l.Text = Pass, fmt.Sprintf("packets of %d bytes pass without fragmentation", p.FullBytes)
@@ -139,17 +139,18 @@ func (c *check) mtu() Limit {
 // oneWay checks whether one direction loses packets and the other does not. The longest burst counts for both, because it is unknown
 // whether the answers to its probes would have arrived.
 func (c *check) oneWay() Limit {
-	l, worst := Limit{Name: LimitOneWay, Status: Pass, Text: "both directions are alike"}, 0.0
+	l, worst := Limit{Name: LimitOneWay, Status: Pass, Text: "packet loss is similar in both directions"}, 0.0
 	for _, s := range c.samples() {
-		more, less, from, to := s.LostThere, s.LostBack, "here", s.path.Peer
+		more, less, from, to := s.LostThere, s.LostBack, "this host", s.path.Peer
 		if less > more {
 			more, less, from, to = less, more, to, from
 		}
 		share := float64(more) / float64(max(s.Sent, 1))
 		if more >= 5 && more >= 5*(less+uint64(s.Burst)) && share > max(worst, 0.0005) {
 			worst, l.Status = share, Warn
-			l.Text = fmt.Sprintf("link %d: %s of the %s from %s to %s are lost, %d the other way", s.path.Link, format.Percent(share), s.name, from, to, less)
-			l.Cure = "find what differs between the two directions: routes, a policer, one member of a bond"
+			l.Text = fmt.Sprintf("link %d lost %s of the %s from %s to %s, but only %s in the opposite direction",
+				s.path.Link, format.Percent(share), s.name, from, to, format.Count(int(less), "probe"))
+			l.Cure = "find out what differs between the two directions; check the routes, rate limits and each member of a bond"
 		}
 	}
 	if loss := c.loss(); l.Status == Warn && loss.Status == Fail {
@@ -192,42 +193,42 @@ func (c *check) loss() Limit {
 		pair = max(pair, loss)
 	}
 	ring, token, where := c.Last().Ring, c.Last().Timers.Token, fmt.Sprintf("link %d to %s", worst.path.Link, worst.path.Peer)
-	l := Limit{Name: LimitLoss, Status: Pass, Text: fmt.Sprintf("none of %d probes lost", c.probes()), Cure: c.cure(LimitLoss)}
+	l := Limit{Name: LimitLoss, Status: Pass, Text: fmt.Sprintf("none of %d probes was lost", c.probes()), Cure: c.cure(LimitLoss)}
 	if worst.Lost() > 0 {
-		l.Text = fmt.Sprintf("%d of %d %s lost on %s (%s); longest gap %s (margin %s)",
+		l.Text = fmt.Sprintf("%d of %d %s were lost on %s (%s); the longest gap lasted %s (margin %s)",
 			worst.Lost(), worst.Sent, worst.name, where, format.Percent(worst.Loss()),
 			format.Time(c.gap.Duration()), format.Margin(1-float64(c.gap)/float64(token)))
 	}
 	if worst.Probes != &worst.path.Probes && worst.Lost() >= minLost && worst.Loss() >= 5*worst.path.Loss() {
-		l.Text += "; small ones much less often: a rate limit, a full queue or a damaged line"
+		l.Text += "; small probes were lost much less often, which suggests a rate limit, congestion or a damaged cable"
 	}
 	if ring != nil && ring.Lost > 0 {
-		l.Text += "; in the model the token is lost " + c.Record.describe(ring.Losses)
+		l.Text += "; in the simulation, the token timed out " + c.Record.describe(ring.Losses)
 	}
-	repair := "repair " + where + ": the other links carry the token until then"
+	repair := "repair " + where + "; until then, Corosync can use the other links"
 	switch {
 	case c.tolerated && c.gap < token:
-		l.Status, l.Cure = Warn, "repair the line: Corosync tolerates the fault until then"
+		l.Status, l.Cure = Warn, "repair the link; until then, Corosync tolerates the fault"
 	case c.hasCure():
-		l.Status, l.Cure = Fail, "repair the line, or else "+cureText(c.Fault.Instruction.Cure)
+		l.Status, l.Cure = Fail, "repair the link, or else "+cureText(c.Fault.Instruction.Cure)
 	case pair >= hopelessLoss && worst.Lost() >= minLost:
 		l.Status, l.Cure = Fail, ""
-		l.Text += "; with this much loss the path must be repaired, whatever the settings"
+		l.Text += "; no setting helps against this much packet loss, so the link must be repaired"
 	case ring != nil && ring.Losses.PerHour*24 >= 5 || c.gap >= token:
 		l.Status = Fail
 	case pair >= highLoss && worst.Lost() >= minLost:
-		l.Status, l.Cure = Fail, cmp.Or(l.Cure, "repair the path, or add a link that does not share it")
+		l.Status, l.Cure = Fail, cmp.Or(l.Cure, "repair the link, or add another one on separate hardware")
 	case worst.Loss() >= hopelessLoss && worst.Lost() >= minLost: // this link is useless as a fallback
 		l.Status, l.Cure = Fail, repair
 	case worst.Loss() >= hopelessLoss:
 		l.Status, l.Cure = Warn, repair
 	case ring != nil && ring.Lost > 0:
-		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
+		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find out where the packets are lost")
 	case c.Check.Gap*safety >= token && worst.Lost() == 0:
-		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "a longer token")
-		l.Text += fmt.Sprintf(", but the model waits up to %s for the token, half of its timeout or more", format.Time(c.Check.Gap.Duration()))
+		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "increase the token timeout")
+		l.Text += fmt.Sprintf(", but the simulated token was delayed by up to %s, which is at least half of the token timeout", format.Time(c.Check.Gap.Duration()))
 	case c.Check.Gap*safety >= token:
-		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find what loses packets")
+		l.Status, l.Cure = Warn, cmp.Or(l.Cure, "measure for longer, and find out where the packets are lost")
 	default:
 		l.Cure = ""
 	}
@@ -237,13 +238,13 @@ func (c *check) loss() Limit {
 // delay checks how long the token takes around the ring, and the round-trip times that Proxmox documents.
 func (c *check) delay() Limit {
 	t, nodes := c.Last().Timers, len(c.Cluster.Nodes)
-	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("the token takes %s around the ring of %d nodes, and is sent again after %s",
+	l := Limit{Name: LimitDelay, Status: Pass, Text: fmt.Sprintf("one token rotation takes %s with %d nodes, and the token is retransmitted after %s",
 		format.Round(t.Round.Duration()), nodes, format.Round(t.Retransmit.Duration()))}
 
 	switch excess := c.latencyExcess(); {
 	case t.Round >= t.Retransmit:
-		l.Status, l.Cure = Fail, "a longer token"
-		l.Text += ": every token would be sent twice"
+		l.Status, l.Cure = Fail, "increase the token timeout"
+		l.Text += ", so every token would be sent twice"
 	case excess != "":
 		l.Status, l.Text, l.Cure = Warn, excess, latencyCure
 	}
@@ -267,7 +268,7 @@ func (c *check) weak(l Limit, fallback string) Limit {
 	var texts []string
 	for _, w := range c.Last().Weak {
 		if w.Limit == l.Name {
-			texts = append(texts, w.Name+": "+w.Text)
+			texts = append(texts, w.Sentence())
 		}
 	}
 	if len(texts) == 0 {
@@ -313,5 +314,5 @@ func (c *check) config() Limit {
 	if n == 0 {
 		return Limit{Name: LimitConfig, Status: Pass, Text: "no serious weak points" + where}
 	}
-	return Limit{Name: LimitConfig, Status: Warn, Text: format.Count(n, "serious weak point") + where, Cure: "see the findings"}
+	return Limit{Name: LimitConfig, Status: Warn, Text: format.Count(n, "serious weak point") + where, Cure: "correct the findings listed here; 'quorumwatch lint' explains them"}
 }

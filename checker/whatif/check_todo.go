@@ -28,9 +28,9 @@ const (
 
 // limitLeads has an introduction for each limit whose text has only figures or names.
 var limitLeads = map[string]string{
-	LimitLoss:  "packets are lost or late: ",
-	LimitLinks: "a link has no safe spare: ",
-	LimitVotes: "one failure costs the quorum: ",
+	LimitLoss:  "packets are lost or delayed: ",
+	LimitLinks: "the links are not safely redundant: ",
+	LimitVotes: "a single failure puts quorum at risk: ",
 }
 
 // todo begins with what harms the cluster now. Then comes what a failure would cost it, and last what may become a fault.
@@ -47,10 +47,10 @@ func (c *check) todo(v checkVerdict) []Todo {
 // faultTodo returns the present faults, and those of the past that the answer follows from.
 func (c *check) faultTodo(v checkVerdict) (all []Todo) {
 	if c.hasCure() {
-		step := "repair that, or else " + cureText(c.Fault.Instruction.Cure) + ":"
+		step := "repair the fault, or else " + cureText(c.Fault.Instruction.Cure) + ":"
 		all = append(all, Todo{Name: TodoFault, Text: c.Fault.Fault.Text.String(), Step: step, Command: "quorumwatch advise"})
 	} else if last := c.Last(); last.needsRepair() {
-		all = append(all, Todo{Name: TodoFault, Text: last.repairStep().Text, Step: "see where to look:", Command: "quorumwatch status"})
+		all = append(all, Todo{Name: TodoFault, Text: last.repairStep().Text, Step: "to locate the fault, run:", Command: "quorumwatch status"})
 	}
 
 	// A critical finding that belongs to no incident is among the Advisories.
@@ -144,7 +144,7 @@ func (c *check) sitesTodo() []Todo {
 
 	return []Todo{{
 		Name: TodoSites, Question: true,
-		Text: fmt.Sprintf("are all %d nodes in one room? The loss of a room was not examined", len(c.Last().cluster.Nodes)),
-		Step: "name the room of each node, also if there is only one: put `sites: [{name: ROOM, nodes: [NODE, NODE]}]` into " + settings,
+		Text: fmt.Sprintf("are all %d nodes in one room? The failure of a whole site was not checked", len(c.Last().cluster.Nodes)),
+		Step: "name the site of each node, even if there is only one: put `sites: [{name: ROOM, nodes: [NODE, NODE]}]` into " + settings,
 	}}
 }

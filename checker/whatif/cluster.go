@@ -109,7 +109,7 @@ func ReadSites(texts []string) (sites map[string]string, nodes []string, err err
 			name, number, _ := strings.Cut(strings.Replace(part, "=", ":", 1), ":")
 			n, err := strconv.Atoi(number)
 			if err != nil || name == "" {
-				return nil, nil, refuse(hint, "--site %q: want node names or a node count", part)
+				return nil, nil, refuse(hint, "--site %q: expected node names or a node count", part)
 			}
 			if n < 1 || n > MaxNodes {
 				return nil, nil, refuse(hint, "--site %s: a site has 1 to %d nodes", part, MaxNodes)
@@ -253,7 +253,7 @@ func (c Cluster) read(name string) (Cluster, error) {
 // check returns an error if Corosync would not start with the configuration, or if the model does not support it.
 func (c *Cluster) check() error {
 	if n := len(c.Nodes); n > MaxNodes {
-		return refuse("this is a limit of the token model", "%d nodes: at most %d are supported", n, MaxNodes)
+		return refuse("this is a limit of the simulation", "%d nodes: at most %d are supported", n, MaxNodes)
 	}
 	for _, err := range c.Totem.Check() {
 		return refuse("choose a longer token or fewer retransmits", "totem.%v: Corosync would not start", err)

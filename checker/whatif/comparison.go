@@ -57,11 +57,11 @@ func (r *Report) Comparison() string {
 	var clauses []string
 	add := func(verb string, names []string) {
 		if len(names) > 0 {
-			clauses = append(clauses, verb+": "+strings.Join(names, ", "))
+			clauses = append(clauses, verb+": "+WeakTitles(names))
 		}
 	}
 	add("adds "+format.Plural(len(added), "a weak point", "weak points"), added)
-	add("worsens", worse)
+	add("worsens "+format.Plural(len(worse), "a weak point", "weak points"), worse)
 	add("fixes "+format.Plural(len(fixed), "a weak point", "weak points"), fixed)
 
 	if len(clauses) == 0 {

@@ -68,11 +68,11 @@ func (j *judge) proposeCure(r *Report) error {
 	p.Effect = Effect{Cures: []string{tokenLoss}, Leaves: []string{}}
 
 	r.Answer, r.Text = Change, p.Text
-	r.Reasons = []string{faultWithOutlook(j.Fault), "if you can repair that today, do so instead: 'quorumwatch status' says where to look"}
+	r.Reasons = []string{faultWithOutlook(j.Fault), "if you can repair the fault today, do that instead; 'quorumwatch status' shows where it is"}
 	r.Proposals = []Proposal{p}
-	r.Next = []string{"the setting does not end the fault: 'quorumwatch status' shows it until it is repaired"}
+	r.Next = []string{"this setting only mitigates the fault, so 'quorumwatch status' will report the fault until it is repaired"}
 	if ring := r.Last().Ring; ring != nil && ring.Lost == 0 {
-		r.Notes = append(r.Notes, "the table replays only this record, in which the token is not lost; the agents have run the fault for longer")
+		r.Notes = append(r.Notes, "the simulation of this trace alone had no token timeout; the agents have simulated the fault over a longer time")
 	}
 	r.awaitAbsent(&j.Input)
 	j.addFences(r)
@@ -82,7 +82,7 @@ func (j *judge) proposeCure(r *Report) error {
 
 // awaitMeasurement answers that it is too early for another change.
 func (r *Report) awaitMeasurement() {
-	r.Answer, r.Text = Unknown, "corosync.conf has just changed, and the agents are measuring whether that is enough"
+	r.Answer, r.Text = Unknown, "corosync.conf has just changed, and the agents are still measuring whether the change has helped"
 	r.Reasons, r.Next = nil, []string{"change nothing now, and run quorumwatch advise again in two minutes"}
 }
 
@@ -104,7 +104,7 @@ func cureText(cure *incident.Mitigation) string {
 }
 
 // repairOrCure is the next step of check for a fault that has a cure.
-const repairOrCure = "'quorumwatch status' says where to repair, and 'quorumwatch advise' how to apply the setting"
+const repairOrCure = "'quorumwatch status' shows where the fault is, and 'quorumwatch advise' shows how to apply the setting"
 
 // proposeWithFigures shows what a cure of the agents does on the record, and proposes it if it helps there.
 func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Mitigation) (proposed bool, err error) {
@@ -128,7 +128,7 @@ func (j *judge) proposeWithFigures(r *Report, now *Setting, cure *incident.Mitig
 
 	s.Refused = s.worseThan(now)
 	if s.Refused == "" && len(p.Cures) == 0 && s.losses() >= now.losses() && s.delay() >= now.delay() {
-		s.Refused = "it does not help on this record"
+		s.Refused = "it does not help on this trace"
 	}
 
 	r.Tried = append(r.Tried, s)

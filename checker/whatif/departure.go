@@ -46,7 +46,7 @@ func (l *layout) departureNotes() (notes []string) {
 	window := format.Round(l.quorum.LastManStandingWindow)
 	if l.quorum.LastManStanding {
 		notes = append(notes, fmt.Sprintf("last_man_standing: %s after a failure, Corosync lowers the expected votes. "+
-			"The failures shown here come at once; nodes named by --down left earlier", window))
+			"The failures shown here are assumed to happen at the same time, and the nodes named by --down to have left earlier", window))
 	}
 	if len(l.departed) < 2 {
 		return notes
@@ -69,11 +69,11 @@ func (l *layout) departureNotes() (notes []string) {
 	if l.quorum.LastManStanding {
 		order += ", more than " + window + " apart"
 	}
-	otherwise := "NO QUORUM"
+	otherwise := "no quorum"
 	if other.Quorate {
 		otherwise = "quorum"
 	}
 
-	return append(notes, fmt.Sprintf("%s are assumed to have left %s. Had they failed at once, there would be %s: %s",
+	return append(notes, fmt.Sprintf("%s are assumed to have left %s. If they had failed at the same time, there would be %s: %s",
 		format.List(names), order, otherwise, other.Reason))
 }

@@ -58,7 +58,7 @@ func (l *layout) deviceHostName() string {
 // has no quorum, or if it may fail unnoticed. Otherwise it returns "".
 func (l *layout) deviceLossWords(w *connectivity, parts []part) string {
 	if l.needsUnplacedDevice(w, parts) {
-		return "; that needs the QDevice to survive, but " + DeviceUnplaced
+		return "; this requires the QDevice to keep running, but " + DeviceUnplaced
 	}
 
 	lost := w.down&l.deviceHost != 0 || l.fencesDevice(parts)
@@ -66,7 +66,7 @@ func (l *layout) deviceLossWords(w *connectivity, parts []part) string {
 		return ""
 	}
 
-	return "; the QDevice fails with " + l.deviceHostName()
+	return "; the QDevice will fail together with " + l.deviceHostName()
 }
 
 // DeviceUnplaced is the clause for a QDevice whose server was not found, and has no site in the settings.

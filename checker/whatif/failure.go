@@ -198,7 +198,7 @@ func (s *Setting) failAll(c *Cluster, armed []string, pairs bool) error {
 // starts returns the starts after a power cut whose results differ from those of failures in a running cluster.
 func (l *layout) starts() (out []Failure) {
 	if alone := l.quorum.Alone(); len(alone) > 1 {
-		f := Failure{Kind: ColdStart, Name: "start without network", Impact: SplitBrain, Text: "BOTH SIDES start with quorum: guests may run twice"}
+		f := Failure{Kind: ColdStart, Name: "start without network", Impact: SplitBrain, Text: "several nodes will have quorum on their own (split brain), so guests may run twice"}
 		for _, n := range l.Nodes {
 			if slices.Contains(alone, n.ID) {
 				f.Keep = append(f.Keep, n.Name)
@@ -215,7 +215,7 @@ func (l *layout) starts() (out []Failure) {
 		}
 		if l.quorum.Split(votequorum.History{}, [][]uint32{rest})[0].Quorate && !l.quorum.Outcome(votequorum.History{Waiting: true}, rest, false).Quorate {
 			out = append(out, Failure{Kind: ColdStart, Name: "start without node " + n.Name, Impact: Stopped, Lose: l.names((1<<len(l.Nodes) - 1) &^ (1 << i)),
-				Text: "NO QUORUM until all nodes have been present (wait_for_all)"})
+				Text: "the cluster will have no quorum until all nodes have joined once (wait_for_all)"})
 		}
 	}
 	return out
@@ -234,49 +234,49 @@ func (f *Failure) then(impact Impact, other string) {
 
 // text returns the impact in words. If a node fails, the others are counted instead of named, so that equal failures have equal texts.
 func (l *layout) text(f *Failure, parts []part, armed []string) string {
-	who := func(nodes []string, singular, plural string) string {
-		n, named := len(nodes), strings.Join(nodes, " ")
+	who := func(nodes []string) string {
+		n, named := len(nodes), format.List(nodes)
 		if n > 4 || f.Kind == NodeDown || f.Kind == NodeCutOff {
 			named = format.Count(n, "node")
 		}
-		return named + " " + format.Plural(n, singular, plural)
+		return named
 	}
-	spare, losers := "; then "+format.Count(f.Spare, "more node")+" may fail", ""
+	spare, losers := ", and can then tolerate the failure of "+format.Count(f.Spare, "more node"), ""
 	if f.Spare == 0 {
-		spare = "; then NO other node may fail"
+		spare = ", but cannot tolerate another node failure"
 	}
 	resets := func(name string) bool { return armed == nil || slices.Contains(armed, name) }
 	if reset := slices.DeleteFunc(slices.Clone(f.Lose), func(name string) bool { return !resets(name) }); len(reset) > 0 {
-		losers = "; " + who(reset, "is fenced", "are fenced")
+		losers = "; " + who(reset) + " will be fenced"
 	}
 	if unarmed := slices.DeleteFunc(slices.Clone(f.Lose), resets); len(unarmed) > 0 {
-		losers += "; " + who(unarmed, "keeps", "keep") + " running without quorum"
+		losers += "; " + who(unarmed) + " will keep running without quorum"
 	}
 	switch f.Impact {
 	case Nothing:
 		if f.Kind == DeviceDown {
-			return "all keep quorum" + spare
+			return "all nodes will keep quorum" + spare
 		}
-		return "no effect: it carries no traffic"
+		return "nothing will change, because Corosync is not using it"
 	case Failover:
-		return "another link takes over"
+		return "Corosync will fail over to another link"
 	case Freeze:
-		return "the others keep quorum, after " + format.Time(l.Timeouts.Membership()) + spare
+		return "the other nodes will keep quorum after a stall of " + format.Time(l.Timeouts.Membership()) + spare
 	case Partial:
-		return who(f.Keep, "keeps", "keep") + " quorum" + losers
+		return who(f.Keep) + " will keep quorum" + losers
 	case Unstable:
 		if l.Present != nil && len(l.Present.Down) > 0 {
-			return "THE CLUSTER MAY KEEP SPLITTING AND REJOINING: some nodes reach each other only through others"
+			return "the cluster may keep splitting and rejoining, because some nodes cannot reach each other directly"
 		}
-		return "THE CLUSTER KEEPS SPLITTING AND REJOINING: a third site reaches both"
+		return "the cluster will keep splitting and rejoining, because a third site still reaches both"
 	case SplitBrain:
-		return "BOTH SIDES keep quorum: guests may run twice"
+		return "both sides will keep quorum (split brain), so guests may run twice"
 	}
 	if len(parts) == 0 {
-		return "no node is left"
+		return "no node will be left"
 	}
 	best := slices.MaxFunc(parts, func(a, b part) int { return a.Votes - b.Votes })
-	return fmt.Sprintf("NO QUORUM (%s, %d needed)%s", format.Count(best.Votes, "vote"), best.Needed, losers)
+	return fmt.Sprintf("the cluster will lose quorum (%s, %d needed)%s", format.Count(best.Votes, "vote"), best.Needed, losers)
 }
 
 // Alike groups failures of the same kind and text, the worst first.
@@ -294,6 +294,25 @@ func Alike(all []Failure) (out [][]Failure) {
 		return cmp.Or(cmp.Compare(b[0].Impact, a[0].Impact), cmp.Compare(b[0].Ceph.harm(), a[0].Ceph.harm()))
 	})
 	return out
+}
+
+// ifFails returns the result of some failures that are alike as a conditional sentence: "if site a fails, ...".
+func ifFails(some, all []Failure) string {
+	name := NameOf(some, all)
+	condition := name + " fails"
+
+	switch some[0].Kind {
+	case SiteCutOff, NodeCutOff:
+		condition = strings.ReplaceAll(name, " cut off", "") + " is cut off"
+	case PathCut, PathOnLink:
+		condition = "the connection between two sites fails (" + name + ")"
+	case DeviceDown:
+		condition = "the QDevice fails"
+	case ColdStart:
+		condition = "the nodes " + strings.Replace(name, "any start", "start without a network or a node", 1)
+	}
+
+	return "if " + condition + ", " + some[0].Text
 }
 
 // NameOf returns a name for some failures of one kind, out of all failures: "any node", "site a or site b".

@@ -49,10 +49,10 @@ func (r *Report) answerWithLimit(l *JobLimit) {
 	r.Reasons, r.Next = nil, nil
 
 	if l.Set {
-		r.Answer, r.Text = Unknown, "the record has a "+string(l.Load)+" that filled a line before it had its limit"
+		r.Answer, r.Text = Unknown, "the trace includes a "+string(l.Load)+" that saturated a link before its bandwidth limit was set"
 		r.Next = []string{"change nothing now, and run quorumwatch advise again in an hour"}
 		return
 	}
 
-	r.Answer, r.Text = Change, "give each "+string(l.Load)+" a bandwidth limit: no timer helps against a full line"
+	r.Answer, r.Text = Change, "give each "+string(l.Load)+" a bandwidth limit; no Corosync setting helps against a saturated link"
 }

@@ -102,7 +102,7 @@ func Judge(in Input) (*Report, error) {
 func (j *judge) answer(in Input) (*Report, error) {
 	r := &Report{Schema: Schema, Jobs: in.Jobs}
 	if in.Cluster.Conf.Transport != "knet" && (in.Trace != nil || in.Network.impaired()) {
-		return nil, refuse("the model of the token supports only knet; 'quorumwatch plan' without --loss examines votes and failures", "totem.transport is %s",
+		return nil, refuse("the simulation supports only knet; 'quorumwatch plan' without --loss evaluates votes and failures", "totem.transport is %s",
 			in.Cluster.Conf.Transport)
 	}
 	if in.Trace != nil {
@@ -137,7 +137,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 			return nil, err
 		}
 		if i > 0 && reflect.DeepEqual(s.cluster.Cluster, in.Cluster.Cluster) {
-			r.Notes = append(r.Notes, s.Name+" changes nothing that the model depends on")
+			r.Notes = append(r.Notes, s.Name+" has no effect on the simulation")
 		}
 	}
 	r.Guests = last.cluster.AllGuests()
@@ -229,7 +229,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 	}
 	if in.Trace != nil && r.Answer == Good {
 		if names := unmeasured(last.cluster, in.Trace); len(names) > 0 {
-			r.Answer, r.Text = Unknown, "not enough data: no weak point was found, but the record has nothing about "+strings.Join(names, ", ")
+			r.Answer, r.Text = Unknown, "not enough data: no weak point was found, but the trace has no data about "+strings.Join(names, ", ")
 		}
 	}
 	return r, nil
@@ -305,13 +305,13 @@ func (j *judge) read(r *Report) (err error) {
 		}
 	}
 	if len(renamed) > 0 {
-		r.Notes = append(r.Notes, "nodes have other names in the record: "+strings.Join(renamed, ", ")+". Is it from this cluster?")
+		r.Notes = append(r.Notes, "the nodes have other names in the trace: "+strings.Join(renamed, ", ")+". Is it from this cluster?")
 	}
 	if len(absent) > 0 {
 		if j.Propose {
 			return fmt.Errorf("%w: %s", ErrOtherNodes, strings.Join(absent, ", "))
 		}
-		r.Notes = append(r.Notes, "not in the record, so all of their packets count as delivered: "+strings.Join(absent, ", "))
+		r.Notes = append(r.Notes, "these nodes are not in the trace, so all of their packets count as delivered: "+strings.Join(absent, ", "))
 	}
 	if j.Propose || j.WithoutDowntimes {
 		j.record = j.record.withoutDowntimes()
@@ -337,7 +337,7 @@ func (j *judge) read(r *Report) (err error) {
 	}
 	switch {
 	case short && !j.repeat:
-		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the record is %s long, and at least %s are needed",
+		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: the trace covers %s, and at least %s are needed",
 			format.Time(r.Record.Length.Duration()), format.Round(shortRecord))
 	case blind:
 		r.Answer, r.Text = Unknown, fmt.Sprintf("not enough data: no measurements for %s of the packets. Does an agent run on every node?",
@@ -419,7 +419,7 @@ func (j *judge) resets(c *Cluster) string {
 	case len(j.Armed) == 0:
 		return "nothing fences nodes that lose quorum"
 	}
-	return who + " fences " + strings.Join(c.named(j.armedIn(c)), " ")
+	return who + " fences " + format.List(c.named(j.armedIn(c))) + " on loss of quorum"
 }
 
 // armedIn returns Armed for a cluster that a change has made from the present one.

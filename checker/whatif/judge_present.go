@@ -8,7 +8,7 @@ import (
 // This file has the steps of Judge that concern the state which failures start from.
 
 // SitesUnknown qualifies a good answer about a cluster whose nodes have no sites.
-const SitesUnknown = "the sites are unknown, so the loss of a site was not examined"
+const SitesUnknown = "the sites are unknown, so the failure of a whole site was not checked"
 
 // sitesUnknown reports whether the cluster could span sites that were not examined.
 func (c *Cluster) sitesUnknown() bool { return len(c.Nodes) > 1 && c.sites()[0] == "" }
@@ -115,13 +115,13 @@ func (r *Report) qualify() {
 	case last.cluster.Ceph != nil && last.cluster.Ceph.Data != nil && !last.cluster.Ceph.DataExamined():
 		r.Answer = Unknown
 		r.Text = "not enough data: no weak point was found, but " + last.cluster.Ceph.Unexamined()
-		r.Next = append(r.Next, "see whether 'ceph pg stat' answers, or leave Ceph out with --ceph none")
+		r.Next = append(r.Next, "check whether 'ceph pg stat' responds, or leave Ceph out with --ceph none")
 	case slices.ContainsFunc(last.Failures, func(f Failure) bool { return f.unplaced }):
 		r.Answer = Unknown
 		r.Text = "not enough data: no weak point was found, but " + DeviceUnplaced
 		r.Next = append(r.Next, "if the QDevice's server is not a guest of this cluster, "+PlaceDeviceAdvice)
 	case last.cluster.sitesUnknown():
-		r.Text += ", if all nodes are at one site: " + SitesUnknown
+		r.Text += ", provided that all nodes are at one site; " + SitesUnknown
 		r.Next = append(r.Next, "name the sites with --site a=NODE,NODE, or with `sites` in quorumwatch.yaml")
 	}
 }

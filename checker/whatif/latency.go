@@ -12,7 +12,7 @@ import (
 // This file applies Proxmox's limit for the latency. It holds for assumed and for measured links, in every command.
 
 // latencyCure is what helps against a latency above the limit.
-const latencyCure = "use a path with less latency, or accept a setup that Proxmox does not support: no setting changes that limit"
+const latencyCure = "use a link with lower latency, or accept a setup that Proxmox does not support; no setting changes this limit"
 
 // latency is the usual round-trip time between two nodes on a link.
 type latency struct {
@@ -30,7 +30,7 @@ func (l latency) excess(nodes int) string {
 	text := fmt.Sprintf("link %d has a latency of %s between %s and %s, and Proxmox VE requires less than %d ms",
 		l.link, format.Round(l.rtt), l.from, l.to, proxmox.SupportedRTT.Milliseconds())
 	if l.rtt >= proxmox.UnstableRTT && nodes > proxmox.SmallCluster {
-		text += fmt.Sprintf("; above %d ms, it considers more than three nodes unlikely to be stable", proxmox.UnstableRTT.Milliseconds())
+		text += fmt.Sprintf("; according to Proxmox, a cluster of more than three nodes is unlikely to be stable above %d ms", proxmox.UnstableRTT.Milliseconds())
 	}
 
 	return text

@@ -162,7 +162,7 @@ func (l *layout) notes() []string {
 	_, out, _ := l.Quorum.Effective()
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if l.quorum.Provider == "" {
-		add("corosync.conf names no quorum provider: every partition continues, and no node ever stops")
+		add("corosync.conf names no quorum provider: every partition will continue to run, and no node will ever stop")
 	}
 	out = append(out, l.departureNotes()...)
 	if l.Ceph.examined() && !l.Ceph.DataExamined() {
@@ -174,20 +174,20 @@ func (l *layout) notes() []string {
 	}
 	switch {
 	case l.deviceHost != 0:
-		add("the QDevice runs on %s, and is lost together with it", l.deviceHostName())
+		add("the QDevice runs on %s, and will fail together with it", l.deviceHostName())
 	case l.server < len(l.places):
-		add("the QDevice is at site %s, and is lost together with it", l.places[l.server])
+		add("the QDevice is at site %s, and will fail together with it", l.places[l.server])
 	}
 	if d.Algorithm == votequorum.LMS {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)
-		add("pvecm sets up a QDevice with lms only when forced. If the device fails, %s may be lost instead of %d",
+		add("pvecm sets up a QDevice with lms only when forced. If the QDevice fails, the cluster will tolerate the failure of %s instead of %d",
 			format.Count(without.Nodes, "node"), with.Nodes)
 	}
 	if uneven := slices.ContainsFunc(l.Nodes, func(n model.Node) bool { return l.quorum.NodeVotes[n.ID] != 1 }); d.Algorithm == votequorum.LMS && (uneven || l.quorum.ExpectedVotes > 0) {
 		add("`votes: %d` must be written by hand into quorum.device: pvecm writes none with lms, and Corosync would not start", d.Votes)
 	}
 	if wait := l.Timeouts.Membership() + d.SyncTimeout; d.SyncTimeout > 0 && wait > proxmox.SafeFreeze {
-		add("while the QDevice's server does not answer, a new membership may take %s: then the watchdogs expire", format.Time(wait))
+		add("while the QDevice's server does not answer, forming a new membership may take %s, which is long enough for the watchdogs to expire", format.Time(wait))
 	}
 	return out
 }

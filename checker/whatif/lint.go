@@ -67,17 +67,17 @@ func Lint(name string, text []byte, host lint.Input) LintedFile {
 	case len(serious) > 0 && serious[0].Severity == incident.Critical:
 		f.Answer, f.Text = Bad, refusal(problems)
 	case noQuorum != "":
-		f.Answer, f.Text = Bad, "the cluster never has quorum, even with all nodes: "+noQuorum
+		f.Answer, f.Text = Bad, "the cluster will never have quorum, even with all nodes: "+noQuorum
 	case len(serious) == 0:
-		f.Text = "nothing serious"
+		f.Text = "no serious problem was found"
 		if slices.ContainsFunc(f.Findings, func(x finding.Finding) bool { return x.Code == lint.CodeSingleLink }) {
-			f.Text = "nothing serious in the file. It has only one link: 'quorumwatch plan' shows what its failure costs"
+			f.Text = "the file has no serious problem, but it has only one link; 'quorumwatch plan' shows what will happen if that link fails"
 		}
 		if slices.ContainsFunc(f.Findings, func(x finding.Finding) bool { return x.Code == lint.CodeCorosyncVersion }) {
-			f.Text = "nothing serious in the file, but the running Corosync lacks a fix that affects quorum: see the notes"
+			f.Text = "the file has no serious problem, but the running Corosync lacks a fix that affects quorum; see the notes"
 		}
 		if f.config != nil && len(f.config.Nodes) > 1 && len(host.Sites) == 0 {
-			f.Unknown = []string{SitesUnknown + "; 'quorumwatch plan --site a=NODE,NODE' does that"}
+			f.Unknown = []string{SitesUnknown + "; 'quorumwatch plan --site a=NODE,NODE' checks it"}
 		}
 		if host.Config = f.config; f.config != nil {
 			f.Unknown = append(f.Unknown, lint.Unknown(host)...)

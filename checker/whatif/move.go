@@ -196,23 +196,23 @@ func (r *route) remedies() []candidate {
 	for slices.Contains(r.places, third) {
 		third += "2"
 	}
-	out = append(out, candidate{Changes: Changes{Add: []string{"SPARE:" + third}}, text: "a spare node at another site"})
+	out = append(out, candidate{Changes: Changes{Add: []string{"SPARE:" + third}}, text: "add a spare node at another site"})
 	for _, site := range r.places {
-		out = append(out, candidate{Changes: Changes{Add: []string{"SPARE:" + site}}, text: "a spare node at site " + site})
+		out = append(out, candidate{Changes: Changes{Add: []string{"SPARE:" + site}}, text: "add a spare node at site " + site})
 	}
 
 	if d := r.Quorum.Device; d == nil {
 		name := r.Nodes[r.moves[0].node].Name
-		out = append(out, candidate{Changes: Changes{Votes: []string{name + "=2"}}, text: "a second vote for " + name})
+		out = append(out, candidate{Changes: Changes{Votes: []string{name + "=2"}}, text: "give " + name + " a second vote"})
 	} else if d.Algorithm != votequorum.LMS {
-		text := "the algorithm lms for the QDevice, which then must not fail while a node is off"
+		text := "use the algorithm lms for the QDevice, which then must not fail while a node is off"
 		out = append(out, candidate{Changes: Changes{Device: d.Host + ":lms"}, text: text})
 	}
 
 	if len(r.Links) == 1 {
 		for _, x := range slices.Clone(out) {
 			if x.Links == 0 {
-				out = append(out, x.and(candidate{Changes: Changes{Links: 2}, text: "and a second link"}))
+				out = append(out, x.and(candidate{Changes: Changes{Links: 2}, text: "add a second link"}))
 			}
 		}
 	}
@@ -222,13 +222,10 @@ func (r *route) remedies() []candidate {
 
 // concludeMove makes an answer about the last layout one about the whole move.
 func (r *Report) concludeMove() {
-	afterwards := "; afterwards " + r.Text
-	if r.Answer != Good {
-		afterwards = "; the last layout: " + r.Text
-	}
+	afterwards := "; after the move, " + r.Text
 
 	if r.Way.Safe {
-		r.Text = "the order below is safe" + afterwards
+		r.Text = "the move is safe in the order below" + afterwards
 		return
 	}
 
@@ -240,12 +237,12 @@ func (r *Report) concludeMove() {
 	switch {
 	case len(r.Way.Remedies) > 0, r.Last().needsRepair():
 	case r.Way.OnlyCeph && r.Last().cluster.Ceph.DataExamined():
-		r.Next = append(r.Next, "only Ceph stands in the way: see where its monitors and the copies of its pools are")
+		r.Next = append(r.Next, "only Ceph makes the move unsafe: check where its monitors and the copies of its pools are")
 	case r.Way.OnlyCeph:
-		r.Next = append(r.Next, "only Ceph's monitors stand in the way: add some, or put them on other nodes, and try that with --ceph")
+		r.Next = append(r.Next, "only Ceph's monitors make the move unsafe: add some, or put them on other nodes, and try that with --ceph")
 	default:
 		r.Answer = Bad
 		r.Next = append(r.Next, "none of the tested changes makes the move safe: make the marked steps in one maintenance window, "+
-			"with HA disarmed, so that a failure fences no node")
+			"with HA disarmed, so that a failure cannot get nodes fenced")
 	}
 }

@@ -94,8 +94,8 @@ func (n Network) of(c *Cluster) (paths, error) {
 			return nil, refuse("--rtt 5ms, --rtt within=1ms, --rtt a-b=8ms or --rtt a-b/1=20ms", "--rtt %q is not a duration", value)
 		}
 		if d < 0 || d > maxRTT {
-			return nil, refuse("a millisecond per 100 km of fibre, twice that with detours; 600 ms over a satellite",
-				"--rtt: a round trip of %s is out of range", format.Time(d))
+			return nil, refuse("expect 1 ms per 100 km of fibre, twice that with detours, and 600 ms over a satellite",
+				"--rtt: a round-trip time of %s is out of range", format.Time(d))
 		}
 		return func(p *model.Process) { p.Delay.Usual = d / 2 }, nil
 	}); err != nil {
@@ -131,15 +131,15 @@ func (n Network) describe(c *Cluster) string {
 		}
 		loss = max(loss, process.Loss)
 	}
-	text := "round trips of " + format.Time(least.Duration())
+	text := "a latency (round-trip time) of " + format.Time(least.Duration())
 	if most > least {
 		text += " to " + format.Time(most.Duration())
 	}
 	text += " " + where
 	if loss > 0 {
-		text += "; a loss of up to " + format.Percent(loss)
+		text += "; packet loss of up to " + format.Percent(loss)
 		if t := c.Preferred().Timeouts; most.Duration() > t.TolerantRTT() {
-			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower path can lose the token less often)", format.Time(t.TolerantRTT()))
+			text += fmt.Sprintf(" (above %s knet tolerates a single lost ping, so a slower link can have fewer token timeouts)", format.Time(t.TolerantRTT()))
 		}
 		text += "; libknet " + cmp.Or(c.Libknet, "1.27 or later")
 	}

@@ -41,15 +41,15 @@ func (j *judge) addOutages(r *Report) {
 
 	s := r.Record.LongestOutage()
 	what, _ := j.whole.cut(j.Cluster.Links, s.At.Duration(), (s.At + s.Length).Duration())
-	text := fmt.Sprintf("a network partition of %s: %s", format.Time(s.Length.Duration()),
+	text := fmt.Sprintf("the network was partitioned for %s: %s", format.Time(s.Length.Duration()),
 		cmp.Or(what, s.From+" did not reach "+s.To))
 	if count := len(r.Record.Outages()); count > 1 {
 		text += fmt.Sprintf(" (the longest of %d)", count)
 	}
 
-	next := "no timer helps against that: add a second link, over other switches and another route ('quorumwatch plan --links 2')"
+	next := "no setting helps against a network partition, so add a second link over other switches and another route ('quorumwatch plan --links 2')"
 	if len(j.Cluster.Links) > 1 {
-		next = "no timer helps against that: find out why all links failed at once, and whether they share a switch or a route"
+		next = "no setting helps against a network partition, so find out why all links failed at once, and whether they share a switch or a route"
 	}
 
 	r.addObstacle(Bad, text, next)

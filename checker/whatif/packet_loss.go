@@ -33,8 +33,8 @@ func (j *judge) addPacketLoss(r *Report) error {
 	}
 
 	if worst.Loss > 0 {
-		text := fmt.Sprintf("link %d loses %s of the round trips between %s and %s", worst.Link, format.Percent(worst.Loss), worst.From, worst.To)
-		r.addObstacle(Change, text, "repair that link: Corosync tolerates this packet loss, but has less reserve for the next fault")
+		text := fmt.Sprintf("link %d has %s packet loss (round trip) between %s and %s", worst.Link, format.Percent(worst.Loss), worst.From, worst.To)
+		r.addObstacle(Change, text, "repair the link that loses packets; Corosync tolerates this loss, but has less margin for the next fault")
 	}
 
 	return nil

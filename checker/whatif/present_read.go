@@ -33,7 +33,7 @@ func (c *Cluster) TakeDown(text string) error {
 	from, to := all, all
 	if placed {
 		if from, to = c.placeOrPair(where); from == nil || isDevice && to != nil {
-			return refuse(downHint+"; the nodes are "+c.nodeNames(), "--down %s: %q is no node or site of this cluster", text, where)
+			return refuse(downHint+"; the nodes are "+c.nodeNames(), "--down %s: %q is not a node or site of this cluster", text, where)
 		}
 	}
 	if to == nil {

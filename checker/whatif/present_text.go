@@ -233,10 +233,10 @@ func (l *layout) stateWords(source string) string {
 		return "assumed to be healthy: " + working
 	}
 
-	return "assumed: " + state + "; all else works"
+	return "assumed: " + state + "; everything else works"
 }
 
-func observedBy(source string) string { return "the present one, according to " + source }
+func observedBy(source string) string { return "current, according to " + source }
 
 // linkDown says where a link is down. "Down to site b" would mean something else.
 func linkDown(link int, place string) string {

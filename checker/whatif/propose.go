@@ -40,7 +40,7 @@ type candidate struct {
 }
 
 func (c candidate) and(d candidate) candidate {
-	return candidate{c.Changes.and(d.Changes), strings.Trim(c.text+", "+d.text, ", "), c.whole || d.whole}
+	return candidate{c.Changes.and(d.Changes), strings.Trim(c.text+"; "+d.text, "; "), c.whole || d.whole}
 }
 
 // shiftsVotes reports whether a change adds or moves votes. Two such changes are alternatives.
@@ -62,14 +62,14 @@ func (c candidate) String() string {
 		case value == "":
 			removed = append(removed, name)
 		case c.text == "":
-			parts = append(parts, name+": "+value)
+			parts = append(parts, "set "+name+" to "+value)
 		}
 	}
 	if len(removed) > 0 {
 		removed = slices.Compact(slices.Sorted(slices.Values(removed)))
 		parts = append(parts, "remove the "+format.Plural(len(removed), "setting ", "settings ")+format.List(removed))
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(parts, "; ")
 }
 
 // search tries each change alone, then the helpful ones combined. It leaves out edits that a change does not need.
@@ -278,13 +278,13 @@ func (c *Cluster) layouts(balances ...candidate) []candidate {
 	out := corrections(c.Conf, c.Conf.Warnings)
 	down := c.named(c.Down)
 	for _, name := range down {
-		out = append(out, candidate{Changes: Changes{Remove: []string{name}}, text: "without " + name + ", if it will not return"})
+		out = append(out, candidate{Changes: Changes{Remove: []string{name}}, text: "remove " + name + " from the cluster, if it will not return"})
 	}
 	if len(down) > 1 {
-		out = append(out, candidate{Changes: Changes{Remove: down}, text: "without " + strings.Join(down, " and ") + ", if they will not return"})
+		out = append(out, candidate{Changes: Changes{Remove: down}, text: "remove " + format.List(down) + " from the cluster, if they will not return"})
 	}
 	if d := c.Quorum.Device; d != nil && c.Watchdog > 0 {
-		out = append(out, set("a sync_timeout that SBD trusts", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))
+		out = append(out, set("reduce the QDevice's sync_timeout to the watchdog timeout of SBD", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))
 	}
 	out = append(out, balances...)
 	if c.Quorum.Device == nil {
@@ -299,14 +299,14 @@ func (c *Cluster) layouts(balances ...candidate) []candidate {
 		out = append(out, deviceApart)
 	}
 	if len(c.Links) == 1 {
-		second := candidate{Changes: Changes{Links: 2}, text: "a second link, over other switches and another route, without migrations and guests on it"}
+		second := candidate{Changes: Changes{Links: 2}, text: "add a second link over other switches and another route, with no migration or guest traffic"}
 		if c.Conf.Transport != "knet" {
 			second.Set = []string{"totem.transport="}
 		}
 		out = append(out, second)
 	}
 	for _, s := range c.Shared {
-		out = append(out, candidate{Changes: Changes{Links: len(c.Links) + 1}, text: "one more link, which does not share " + s.Name})
+		out = append(out, candidate{Changes: Changes{Links: len(c.Links) + 1}, text: "add another link that does not use " + s.Name})
 	}
 	return out
 }

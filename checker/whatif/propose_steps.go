@@ -81,9 +81,9 @@ func (p procedure) edit() []manual.Step {
 
 	if _, versioned := p.to.Conf.Values[versionKey]; !p.proxmox || !versioned { // Proxmox VE's file always has a version.
 		return []manual.Step{
-			manual.Do("on every node, install the changed file. After STOP, do not go on: the file is as it was",
+			manual.Do("on every node, install the changed file. If the command prints STOP, the file is unchanged: do not continue",
 				editCommand("/etc/corosync/corosync.conf", p.changes)),
-			manual.Do("on one node, reload", "corosync-cfgtool -R"),
+			manual.Do("on one node, reload the configuration", "corosync-cfgtool -R"),
 			reload,
 		}
 	}
@@ -94,7 +94,7 @@ func (p procedure) edit() []manual.Step {
 	}
 
 	return []manual.Step{
-		manual.Do("on one node, install the changed file. "+armed+"After STOP, do not go on: the file is as it was", editCommand("/etc/pve/corosync.conf", p.changes)),
+		manual.Do("on one node, install the changed file. "+armed+"If the command prints STOP, the file is unchanged: do not continue", editCommand("/etc/pve/corosync.conf", p.changes)),
 		reload,
 		manual.Do("check that every node runs the config_version of the file. If one does not, reload again",
 			"grep config_version /etc/pve/corosync.conf; corosync-cmapctl runtime.members | grep config_version"),

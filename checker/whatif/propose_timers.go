@@ -121,7 +121,7 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 		return nil
 	}
 	if s.Expected = j.expect(c, network); worse() {
-		s.Refused = "on other networks like this one it would lose the token " + s.Expected.String()
+		s.Refused = "on similar networks, the token would time out " + s.Expected.String()
 	}
 	if s.Weak = j.weakPoints(s); j.record != nil && len(s.Weak) == 0 { // confirm it with as many runs as the current settings get
 		s.Ring, err = j.replay(c)
@@ -144,7 +144,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 	written, token, defaultToken := c.Conf.Totem, c.Timeouts.Token, totem.Params{}.Timeouts().Token
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	tokenOf := func(base time.Duration) candidate { // configured timers that would contradict it are reset to their defaults
-		x := set("token "+ms(base)+" ms", "totem.token="+ms(base))
+		x := set("set token to "+ms(base)+" ms", "totem.token="+ms(base))
 		if base == defaultToken {
 			x = set("", "totem.token=")
 		}
@@ -172,7 +172,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		if written.Consensus > 0 {
 			out = append(out, set("", "totem.consensus="))
 		}
-		coefficient := set("token_coefficient "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters",
+		coefficient := set("set token_coefficient to "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters",
 			"totem.token_coefficient="+ms(proxmox.TokenCoefficient))
 		if written.Coefficient() > proxmox.TokenCoefficient {
 			out = append(out, coefficient)
@@ -191,7 +191,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		best := slices.MinFunc(r.Links, func(a, b Loss) int { return cmp.Compare(a.Loss, b.Loss) })
 		used := c.Preferred()
 		if i := slices.IndexFunc(r.Links, func(l Loss) bool { return l.Link == used.Number }); r.Links[i].Loss > 3*best.Loss+0.001 && used.Priority < totem.MaxLinkPriority {
-			out = append(out, set(fmt.Sprintf("link %d preferred", best.Link),
+			out = append(out, set(fmt.Sprintf("make link %d the preferred link", best.Link),
 				fmt.Sprintf("totem.interface.%d.knet_link_priority=%d", best.Link, used.Priority+1)))
 		}
 	}

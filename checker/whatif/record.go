@@ -34,7 +34,7 @@ func (r *Record) describe(rate forecast.Rate) string {
 	if len(r.Downtimes) == 0 {
 		return rate.String()
 	}
-	return rate.String() + ", not counting " + format.Count(len(r.Outages()), "outage")
+	return rate.String() + ", not counting " + format.Count(len(r.Outages()), "network partition")
 }
 
 // Loss is how much a path lost.

@@ -152,11 +152,11 @@ func (r *record) where(from, to time.Duration) string {
 		if text != "" {
 			out = append(out, fmt.Sprintf("%s on link %d", text, l.Number))
 		} else if worst.Loss >= 0.01 {
-			out = append(out, fmt.Sprintf("%.0f %% lost on link %d from %s to %s", 100*worst.Loss, l.Number, worst.From, worst.To))
+			out = append(out, fmt.Sprintf("%.0f %% packet loss on link %d from %s to %s", 100*worst.Loss, l.Number, worst.From, worst.To))
 		}
 	}
 	if len(out) == 0 {
-		return "no path lost packets at that time: packets were late, or their fate is unknown"
+		return "no path lost packets at that time; they were delayed, or not measured"
 	}
 	return strings.Join(out, "; ")
 }

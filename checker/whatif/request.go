@@ -47,8 +47,8 @@ func (j *judge) addRequest(p *Proposal, changed *Cluster, changes Changes) {
 	forward := procedure{proxmox: j.onProxmox(changed.Conf), haVersion: j.HAVersion, from: before, to: changed, changes: changes}
 	q.Risks, q.Downtime = forward.risks(q.Keys), forward.downtime()
 	q.Verify = []manual.Step{
-		manual.Do("on every node, the status must have no warning about corosync.conf, a reload or a restart, and HA must be as before", "quorumwatch status"),
-		manual.Do("ask again. The answer must not repeat this change; the effect on your network shows after an hour", "quorumwatch advise"),
+		manual.Do("on every node, check that the status has no warning about corosync.conf, a reload or a restart, and that HA is in the same state as before", "quorumwatch status"),
+		manual.Do("check that advise no longer recommends this change. Its effect on your network will show after an hour", "quorumwatch advise"),
 	}
 
 	if len(q.Keys) > 0 {
@@ -91,10 +91,10 @@ func (k KeyChange) resetsNetMTU() bool {
 var reasonsForDefault = map[string]string{
 	"knet_ping_interval": "With the default, knet leaves a link that loses packets and uses a healthy one.",
 	"knet_ping_timeout":  "With the default, knet takes a link down after one lost ping, within half of the token timeout.",
-	"token_retransmit":   "The default follows the token timeout. This value was meant for the other timers.",
-	"hold":               "The default follows token_retransmit.",
-	"miss_count_const":   "This value was meant for the other timers.",
-	"consensus":          "The default follows the token timeout.",
+	"token_retransmit":   "The default is derived from the token timeout. This value was chosen to match timers that no longer apply.",
+	"hold":               "The default is derived from token_retransmit.",
+	"miss_count_const":   "This key sets how many token rotations a node waits before it requests a missing message again. The value was chosen to match timers that no longer apply.",
+	"consensus":          "The default is derived from the token timeout.",
 }
 
 func (k KeyChange) reason(before, after *Cluster) string {
@@ -102,9 +102,9 @@ func (k KeyChange) reason(before, after *Cluster) string {
 
 	switch name := k.name(); {
 	case name == "knet_link_priority":
-		return fmt.Sprintf("Corosync then prefers link %d, which loses fewer packets.", after.Preferred().Number)
+		return fmt.Sprintf("Corosync will prefer link %d, which loses fewer packets.", after.Preferred().Number)
 	case strings.HasPrefix(name, "token") && name != "token_retransmit" && becomes > was:
-		return fmt.Sprintf("The token timeout rises from %s to %s, so that late packets do not cause a new membership.", format.Time(was), format.Time(becomes))
+		return fmt.Sprintf("The token timeout rises from %s to %s, so that delayed packets do not cause a new membership.", format.Time(was), format.Time(becomes))
 	case strings.HasPrefix(name, "token") && name != "token_retransmit" && becomes < was:
 		return fmt.Sprintf("The token timeout falls from %s to %s, so that the cluster recovers sooner from a failure.", format.Time(was), format.Time(becomes))
 	case k.resetsNetMTU():
@@ -123,29 +123,29 @@ func (p procedure) risks(keys []KeyChange) (risks []string) {
 
 	switch was, becomes := p.from.Timeouts.Token, p.to.Timeouts.Token; {
 	case becomes > was:
-		add("After the failure of a node, the cluster stalls for up to %s instead of %s. If a link begins to lose packets, "+
-			"each stall is longer too, so repair such a link at once.", format.Time(p.to.Freeze()), format.Time(p.from.Freeze()))
+		add("After the failure of a node, the cluster will stall for up to %s instead of %s. If a link begins to lose packets, "+
+			"each stall will be longer too, so repair such a link at once.", format.Time(p.to.Freeze()), format.Time(p.from.Freeze()))
 	case becomes < was:
-		add("Interruptions of the network cause a token timeout sooner.")
+		add("Shorter interruptions of the network will be enough to cause a token timeout.")
 	}
 
 	if link := p.to.Preferred().Number; link != p.from.Preferred().Number {
-		add("Corosync's traffic moves to link %d. Backups, migrations or storage must not fill that link.", link)
+		add("Corosync's traffic will move to link %d. Backups, migrations and storage traffic must not saturate that link.", link)
 	}
 
 	withdrawn := p.from.Conf.Withdrawn()
 	if withdrawn.KeepsLossyLinks && !p.to.Conf.Withdrawn().KeepsLossyLinks {
-		add("If only one link works and it loses packets, token timeouts become more frequent, and less packet loss is enough to get nodes fenced.")
+		add("If only one link works and it loses packets, token timeouts will be more frequent, and less packet loss will be enough to get nodes fenced.")
 	}
 	if slices.ContainsFunc(keys, KeyChange.resetsNetMTU) {
 		add("If netmtu was set because a path drops large packets, set knet_mtu to that size first. 'quorumwatch mtu' shows which sizes pass.")
 	}
 
 	if len(keys) > 0 {
-		add("A node that is not a member during the change returns with the old file, and its Corosync then exits.")
+		add("A node that is not a member during the change will return with the old file, and its Corosync will then exit.")
 	}
 	if len(p.restarts()) > 0 {
-		add("A node has no quorum while its Corosync restarts, and would be fenced if that failed while fencing is active.")
+		add("A node has no quorum while its Corosync restarts, and would be fenced if the restart failed while fencing is active.")
 	}
 
 	return risks

@@ -48,17 +48,17 @@ func (s *Setting) worseThan(now *Setting) string {
 	if a, b := s.Ring, now.Ring; a != nil && b != nil {
 		switch delay := s.delay(); {
 		case a.Lost*b.Runs > b.Lost*a.Runs:
-			return fmt.Sprintf("it loses the token in %d of %d runs, and the present setting in %d of %d", a.Lost, a.Runs, b.Lost, b.Runs)
+			return fmt.Sprintf("it had a token timeout in %d of %d runs, and the current setting in %d of %d", a.Lost, a.Runs, b.Lost, b.Runs)
 		case a.Losses.PerHour > b.Losses.PerHour:
-			return "it loses the token more often than the present setting"
+			return "it has more token timeouts than the current setting"
 		case a.Splits.PerHour > b.Splits.PerHour:
-			return "it loses nodes more often than the present setting"
+			return "nodes leave the membership more often than with the current setting"
 		case delay >= lateShare && delay > now.delay():
-			return "it brings the token closer to its timeout than the present setting"
+			return "it brings the token closer to its timeout than the current setting"
 		}
 	}
 	if a, b := s.Expected, now.Expected; a != nil && b != nil && !a.Rare && (b.Rare || a.PerHour > b.PerHour) {
-		return "on other networks like this one it would lose the token " + a.String()
+		return "on similar networks, the token would time out " + a.String()
 	}
 	return s.worseFailover(now)
 }
@@ -82,7 +82,7 @@ func (s *Setting) worseFailover(now *Setting) string {
 	switch d := s.LinkDeath; {
 	case d == nil:
 	case d.Lost > was.Lost:
-		return fmt.Sprintf("a failure of link %d would cause a token loss in %d of %d trials", d.Link, d.Lost, d.Trials)
+		return fmt.Sprintf("a failure of link %d would cause a token timeout in %d of %d trials", d.Link, d.Lost, d.Trials)
 	case waitsLonger && late(d, s.Timers) && !late(was, now.Timers):
 		return fmt.Sprintf("a failure of link %d would delay the token by %s, and its timeout is %s",
 			d.Link, format.Time(d.WorstGap.Duration()), format.Time(s.Timers.Token.Duration()))

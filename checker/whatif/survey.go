@@ -23,7 +23,7 @@ func (j *judge) addSurveys(c *Cluster) error {
 
 	for _, s := range j.Surveys {
 		if !slices.Contains(c.sites(), s.Site) || c.node(s.Site) != nil {
-			return refuse("the sites are: "+strings.Join(c.sites(), ", "), "%s: %q is no site, or a node's name too", s.Source, s.Site)
+			return refuse("the sites are: "+strings.Join(c.sites(), ", "), "%s: %q is not a site, or is also the name of a node", s.Source, s.Site)
 		}
 
 		for _, link := range c.Links {
@@ -65,7 +65,7 @@ func (r *Report) addSurvey(s Survey) {
 	for _, link := range r.Last().cluster.Links {
 		rtt, loss, answered := s.figures(link.Number)
 		if answered {
-			figures = append(figures, fmt.Sprintf("link %d: %s, %s lost", link.Number, format.Time(rtt), format.Percent(loss)))
+			figures = append(figures, fmt.Sprintf("link %d: latency %s, packet loss %s", link.Number, format.Time(rtt), format.Percent(loss)))
 		} else {
 			lacks = append(lacks, fmt.Sprintf("has no answers on link %d", link.Number))
 		}
@@ -75,7 +75,7 @@ func (r *Report) addSurvey(s Survey) {
 	}
 
 	if len(figures) > 0 {
-		r.Measured = append(r.Measured, fmt.Sprintf("the paths to site %s, from %s of %s UTC (%s)",
+		r.Measured = append(r.Measured, fmt.Sprintf("the links to site %s, from %s of %s UTC (%s)",
 			s.Site, s.Source, s.Checked.At.UTC().Format("2006-01-02 15:04"), strings.Join(figures, "; ")))
 	}
 
@@ -100,10 +100,10 @@ func (r *Report) addFailedLimits(s Survey) {
 			continue
 		}
 
-		r.Reasons = append(r.Reasons, fmt.Sprintf("the path to site %s, %s: %s", s.Site, limit.Title(), limit.Text))
+		r.Reasons = append(r.Reasons, fmt.Sprintf("the connection to site %s, %s: %s", s.Site, limit.Title(), limit.Text))
 		if r.Answer == Good || r.Answer == Unknown {
 			r.Answer = Change
-			r.Text = "the path to site " + s.Site + " is not good enough"
+			r.Text = "the connection to site " + s.Site + " does not meet the requirements of Corosync"
 		}
 		if limit.Status == Fail && limit.Cure == "" {
 			r.Answer = Bad
@@ -116,7 +116,7 @@ func (j *judge) askForSurveys(r *Report) {
 	for _, site := range r.Last().cluster.sites() {
 		surveyed := slices.ContainsFunc(j.Surveys, func(s Survey) bool { return s.Site == site })
 		if !surveyed && !slices.Contains(j.Cluster.sites(), site) {
-			r.Next = append(r.Next, fmt.Sprintf("the path to site %s is assumed: measure it with "+
+			r.Next = append(r.Next, fmt.Sprintf("the latency and packet loss to site %s are only assumed: measure them with "+
 				"'quorumwatch check --peer %[1]s=ADDRESS --for 10m --json > %[1]s.json', and add --measured %[1]s.json", site))
 		}
 	}

@@ -51,7 +51,7 @@ func (j *judge) addTolerance(r *Report) error {
 		r.Recommendation = &Recommendation{"The packet loss that this cluster tolerates is unknown until every node runs the settings of corosync.conf. " +
 			"'quorumwatch status' names the nodes that do not."}
 	case now.Tolerance != nil:
-		const text = "If only one link works, this cluster tolerates %s packet loss on it, and interruptions of %s."
+		const text = "If only one link works, this cluster tolerates %s packet loss on it, and interruptions of up to %s."
 		r.Recommendation = &Recommendation{fmt.Sprintf(text, now.Tolerance.LossText(), format.Time(now.Tolerance.Gap.Duration()))}
 	case len(now.cluster.Nodes) > writes.MostNodes:
 		const text = "The packet loss that this cluster tolerates is unknown, because clusters of more than %d nodes were not measured."

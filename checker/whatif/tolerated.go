@@ -5,7 +5,7 @@ import "strings"
 // This file has the answers about a fault that goes on, and that Corosync tolerates.
 
 // repairTolerated is the next step for such a fault.
-const repairTolerated = "repair that: 'quorumwatch status' says where to look"
+const repairTolerated = "repair the fault; 'quorumwatch status' shows where it is"
 
 // tolerates reports whether the agent has found that Corosync tolerates the present faults, and a replay does not contradict it.
 // The agent has not judged other settings.

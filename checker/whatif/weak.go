@@ -24,6 +24,8 @@ type WeakPoint struct {
 	cases  int     // number of failures that it stands for
 	layout bool    // it concerns nodes, sites and links, not timers
 
+	conditional bool // Text begins with the failure, so it needs no Name before it.
+
 	failures []string // the names of the failures that Name stands for, if it groups some
 }
 
@@ -98,7 +100,7 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	if s.Layout != nil {
 		before = len(out)
 		if s.Layout.Stopped != "" {
-			out = append(out, WeakPoint{Limit: LimitVotes, Name: "present quorum", Text: "NO QUORUM at present: " + s.Layout.Stopped,
+			out = append(out, WeakPoint{Limit: LimitVotes, Name: "present quorum", Text: "the cluster has no quorum now: " + s.Layout.Stopped,
 				harm: float64(SplitBrain) + 1, cases: len(failures), layout: true})
 			failures = nil
 		}
@@ -107,12 +109,13 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 		if d, watchdog := s.cluster.Quorum.Device, s.cluster.Watchdog; watchdog > 0 && d != nil && d.SyncTimeout.Truncate(time.Second) > watchdog {
 			out = append(out, WeakPoint{Limit: LimitFence, Name: "SBD", harm: float64(Stopped), cases: 1, layout: true,
 				Text: fmt.Sprintf("SBD does not trust a QDevice with a sync_timeout of %s, "+
-					"longer than its watchdog's %s: every node is treated as having no quorum", format.Round(d.SyncTimeout), format.Round(watchdog))})
+					"longer than its watchdog's %s: SBD will treat every node as having no quorum", format.Round(d.SyncTimeout), format.Round(watchdog))})
 		}
 	}
 	for _, same := range Alike(failures) {
 		f := same[0]
-		w := WeakPoint{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: f.Text, harm: float64(f.Impact), cases: len(same), layout: true}
+		w := WeakPoint{Limit: LimitVotes, Name: NameOf(same, s.Failures), Text: ifFails(same, s.Failures), harm: float64(f.Impact), cases: len(same), layout: true}
+		w.conditional = true
 		for _, x := range same {
 			w.failures = append(w.failures, x.Name)
 		}
@@ -138,19 +141,19 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	out = append(out, cephWeakPoints(failures)...)
 	token, freeze := s.Timers.Token.Duration(), s.Timers.Freeze.Duration()
 	if freeze > proxmox.MaxFreeze && j.fenced() {
-		why := fmt.Sprintf("more than the recommended %s; above %s healthy nodes may be fenced", format.Round(proxmox.MaxFreeze), format.Round(proxmox.SafeFreeze))
+		why := fmt.Sprintf("which is more than the recommended %s; above %s, healthy nodes may be fenced", format.Round(proxmox.MaxFreeze), format.Round(proxmox.SafeFreeze))
 		if freeze > proxmox.SafeFreeze {
-			why = "nodes that keep quorum may be fenced, too"
+			why = "so even the nodes that keep quorum may be fenced"
 		}
-		add(LimitFence, longFreeze, freeze.Seconds(), "a failure stops the cluster for %s: %s", format.Time(freeze), why)
+		add(LimitFence, longFreeze, freeze.Seconds(), "a failure would stall the cluster for %s, %s", format.Time(freeze), why)
 	}
 	if !s.Timers.circulates() {
-		add(LimitDelay, slowRing, 0, "the token takes %s around the ring, and its timeout is %s: no ring is stable",
+		add(LimitDelay, slowRing, 0, "one token rotation takes %s, and the token timeout is %s, so the membership will not be stable",
 			format.Time(s.Timers.Round.Duration()), format.Time(token))
 	}
 	if d := s.LinkDeath; d != nil && d.Weak() {
 		add(LimitLinks, linkDeathName(d.Link), float64(d.Lost),
-			"the token is lost in %d of %d trials, though another link could carry it", d.Lost, d.Trials)
+			"failover from link %d is too slow: the token timed out in %d of %d simulated link failures", d.Link, d.Lost, d.Trials)
 	}
 	if j.tolerates(s) {
 		return out
@@ -162,20 +165,20 @@ func (j *judge) weakPoints(s *Setting) []WeakPoint {
 	switch {
 	case s.Ring != nil && s.Ring.Lost > 0:
 		add(LimitLoss, tokenLoss, 1+s.Ring.Losses.PerHour,
-			"on the recorded network the token is lost in %d of %d runs of the model: %s", s.Ring.Lost, s.Ring.Runs, j.record.describe(s.Ring.Losses))
+			"on the recorded network, the token timed out in %d of %d simulation runs, or %s", s.Ring.Lost, s.Ring.Runs, j.record.describe(s.Ring.Losses))
 	case s.Expected != nil && !s.Expected.Rare && s.Expected.PerHour*24 >= 1:
-		text := "token losses are expected " + s.Expected.String()
+		text := "token timeouts are expected " + s.Expected.String()
 		if j.record == nil {
-			text += ". If packets are lost during migrations, backups or high load of guests, move that traffic off Corosync's network, or limit their bandwidth"
+			text += ". If packets are lost during migrations, backups or heavy guest traffic, move that traffic off Corosync's network, or limit its bandwidth"
 		}
 		add(LimitLoss, tokenLoss, 1+s.Expected.PerHour, "%s", text)
 	case late >= time.Duration(lateShare*float64(token)):
 		add(LimitLoss, tokenLoss, late.Seconds()/token.Seconds(),
-			"on the recorded network the token is up to %s late, and its timeout is %s", format.Time(late), format.Time(token))
+			"on the recorded network, the simulated token was delayed by up to %s, and the token timeout is %s", format.Time(late), format.Time(token))
 	}
 	if j.record != nil && j.Propose {
 		if stall := j.record.Stall; stall.Length*safety >= s.Timers.Token {
-			add(LimitLoss, "stall", 0, "nothing arrived from %s at %s for %s: the token timeout of %s should be more than twice that",
+			add(LimitLoss, "stall", 0, "no packet from %s reached %s for %s; the token timeout of %s should be more than twice as long",
 				stall.From, stall.To, format.Time(stall.Length.Duration()), format.Time(token))
 		}
 	}
@@ -216,22 +219,52 @@ type Effect struct {
 }
 
 // weakWords has words for the names of weak points that programs know, and that people do not understand.
-var weakWords = strings.NewReplacer(lint.CodeWithdrawn, "the withdrawn settings", lint.CodeDeviceOdd, "a QDevice with an odd number of nodes", tooBadForHA, "a link that is too unreliable for HA")
+var weakWords = map[string]string{
+	lint.CodeWithdrawn:    "the withdrawn settings",
+	lint.CodeDeviceOdd:    "a QDevice with an odd number of nodes",
+	lint.CodeDeviceSync:   "a long wait for the QDevice",
+	lint.CodeTokenShort:   "a short token timeout",
+	lint.CodeFailoverLate: "slow link failover",
+	tooBadForHA:           "a link that is too unreliable for HA",
+	longFreeze:            "a long stall after a failure",
+	slowRing:              "slow token rotation",
+	tokenLoss:             "token timeouts",
+	"present quorum":      "no quorum",
+}
+
+// WeakTitles lists the names of some weak points as people read them.
+func WeakTitles(names []string) string {
+	titles := make([]string, len(names))
+	for i, name := range names {
+		titles[i] = cmp.Or(weakWords[name], name)
+	}
+
+	return strings.Join(titles, ", ")
+}
+
+// Sentence returns the text of a weak point, after its name unless the text says what it is about.
+func (w WeakPoint) Sentence() string {
+	if w.conditional || weakWords[w.Name] != "" {
+		return w.Text
+	}
+
+	return w.Name + ": " + w.Text
+}
 
 // Words returns the effect in words.
 func (e Effect) Words() string {
 	var parts []string
 	add := func(verb string, names []string) {
 		if len(names) > 0 {
-			parts = append(parts, verb+" "+weakWords.Replace(strings.Join(names, ", ")))
+			parts = append(parts, verb+" "+WeakTitles(names))
 		}
 	}
-	add("fixes", e.Cures)
-	add("prevents a split brain after the failure of", e.Eases)
+	add("this fixes:", e.Cures)
+	add("this prevents a split brain after the failure of:", e.Eases)
 	if len(parts) == 0 {
-		parts = append(parts, "helps in part")
+		parts = append(parts, "this helps in part")
 	}
-	add("leaves", slices.DeleteFunc(slices.Clone(e.Leaves), func(name string) bool { return slices.Contains(e.Eases, name) }))
+	add("it does not fix:", slices.DeleteFunc(slices.Clone(e.Leaves), func(name string) bool { return slices.Contains(e.Eases, name) }))
 	return strings.Join(parts, "; ")
 }
 

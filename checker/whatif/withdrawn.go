@@ -29,11 +29,11 @@ func (j *judge) proposeWayOut(r *Report) error {
 	if len(withdrawn.Keys) == 0 {
 		p.Text = "restart Corosync on " + format.List(j.Cluster.Unapplied.Restart)
 		p.Before, p.After = nil, nil
-		r.Reasons = []string{"corosync.conf has another netmtu than these nodes run with, and only a restart changes that. " +
+		r.Reasons = []string{"these nodes still run with a different netmtu than corosync.conf has, and only a restart applies the new value. " +
 			"If you have disarmed HA for this change, arm it again at the end"}
 	} else {
 		p.Text = "return to the default Corosync settings"
-		r.Reasons = []string{fmt.Sprintf("%s. The measurements: %s",
+		r.Reasons = []string{fmt.Sprintf("%s. For the measurements, see %s",
 			lint.WithdrawnText(withdrawn, j.fenced()), manual.Page("figures.md#settings-against-packet-loss"))}
 	}
 

@@ -78,7 +78,7 @@ func (j *judge) addFences(r *Report) {
 		return
 	}
 
-	text := fmt.Sprintf("while link %d carries the ring alone, HA may not renew its watchdogs, and nodes may be fenced although they have quorum", links[0])
+	text := fmt.Sprintf("if link %d is the only working link, HA may fail to renew its watchdogs, and nodes may be fenced although they have quorum", links[0])
 	last.Weak = append(last.Weak, WeakPoint{Limit: LimitFence, Name: tooBadForHA, Text: text, cases: 1})
 	if len(r.Reasons) > 0 {
 		r.Reasons = slices.Insert(r.Reasons, 1, text)

@@ -26,19 +26,21 @@ func newAdviseCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "advise [trace]",
 		Short: "Find the smallest change to corosync.conf that helps on the measured network",
-		Long: `advise tests settings of corosync.conf (token, token_coefficient, link priorities) in a model
-of Corosync, on a record of the network. It proposes the smallest change that helps, as a change
-request: each key with its reason, the risk, the downtime, the steps and the way back. It changes
-nothing itself. While a node is not a member, that node comes first: it could not join again after
-the change. It also says how much packet loss the cluster tolerates. A job that has filled a link
-gets its bandwidth limit. If corosync.conf has the settings that release 0.8 recommended, the answer
-is how to remove them.
+		Long: `advise simulates Corosync on a trace of the network with different settings (token,
+token_coefficient, link priorities), and recommends the smallest change to corosync.conf that helps.
+It prints a change request: each key with its reason, the risk, the downtime, the steps and the
+rollback. It changes nothing itself. If a node is not a member, advise asks you to bring it back
+first, because it could not rejoin after the change.
 
-The record is a trace file, or comes from this node's agent. For a fault that costs the token,
-advise makes the same search as the agents. If they propose a setting now, it shows that one. If
-a node was fenced in the last three days, and no newer fault needs a change, advise uses the record
-from before that fence.`,
-		Example: `  quorumwatch advise                                   # with the record of this node's agent
+It also reports how much packet loss the cluster tolerates, and recommends a bandwidth limit for a
+job that has saturated a link. If corosync.conf has the settings that release 0.8 recommended, it
+explains how to remove them.
+
+The trace comes from a file, or from this node's agent. For a fault that causes token timeouts,
+advise makes the same search as the agents; if they currently recommend a setting, it shows that
+one. If a node was fenced in the last three days, and no newer fault needs a change, advise uses the
+trace from before the node was fenced.`,
+		Example: `  quorumwatch advise                                   # with the trace of this node's agent
   quorumwatch advise --html > change-request.html
   quorumwatch advise incident.trace --corosync-config /etc/pve/corosync.conf`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -65,8 +67,9 @@ from before that fence.`,
 		}
 		return from.beforeFence(ctx, q, in, now)
 	})
+	cmd.Flags().BoolVar(&q.all, "all", false, "also print the timers, the simulation results and every setting that was tested")
 	cmd.Flags().BoolVar(&q.diff, "diff", false, "print only the diff, for patch(1)")
-	cmd.Flags().BoolVar(&q.html, "html", false, "print the change request as a page that can be printed, and needs no other file")
+	cmd.Flags().BoolVar(&q.html, "html", false, "print the change request as a self-contained, printable HTML page")
 	cmd.MarkFlagsMutuallyExclusive("json", "diff", "html")
 	return cmd
 }
@@ -82,7 +85,7 @@ func (r *record) beforeFence(ctx context.Context, q *question, in whatif.Input, 
 
 	stored, err := r.asked.StoredTrace(ctx, fence.At)
 	if err != nil {
-		now.Notes = append(now.Notes, when+", but this agent has no record from before that; try another node")
+		now.Notes = append(now.Notes, when+", but this agent has no trace from before that; try another node")
 		return now, nil
 	}
 	if !bytes.Equal(stored.Config, in.Trace.Config) {
@@ -95,7 +98,7 @@ func (r *record) beforeFence(ctx context.Context, q *question, in whatif.Input, 
 		return now, err
 	}
 
-	then.Reasons = append(then.Reasons, "this is the record from before "+when)
+	then.Reasons = append(then.Reasons, "this answer uses the trace from before "+when)
 	return then, nil
 }
 

@@ -43,7 +43,7 @@ var requestPage = template.Must(page.NewTemplate(requestStyle).Funcs(template.Fu
 {{with .Steps}}<h2>Steps</h2>{{template "steps" .}}{{end}}
 {{- with .Request}}
 <h2>How to verify</h2>{{template "steps" .Verify}}
-{{with .WayBack}}<h2>The way back, only if the change has to be undone</h2>{{template "steps" .}}{{end}}
+{{with .WayBack}}<h2>Rollback, only if the change has to be undone</h2>{{template "steps" .}}{{end}}
 {{- end}}
 {{end -}}
 {{range .Jobs}}{{if not .Set}}<h2>A job that needs a bandwidth limit</h2><p>{{capital .Text}}. {{capital .Step}}</p>{{with .Command}}<pre>{{.}}</pre>{{end}}{{end}}{{end}}

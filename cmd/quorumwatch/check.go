@@ -46,24 +46,22 @@ func newCheckCommand(p *process) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "List what would cost this cluster a fence, or test a new site",
-		Long: `check lists what to change in this cluster, the most dangerous first, each with its step. It
-examines the network, the votes and links, Corosync's version and timers, this host's interfaces,
-the agents, and the jobs of Proxmox VE. Its answer fits on one screen, and --all prints the rest.
-The failures that it evaluates start from the present state, unless --healthy is given.
+		Short: "List what could get nodes fenced, or test the network to a new site",
+		Long: `check lists what to change in this cluster, the most dangerous first, each with a recommended action.
+It checks the network, the votes and links, Corosync's version and timers, this host's interfaces,
+the agents, and the jobs of Proxmox VE. Its answer fits on one screen; --all prints the full report.
+It evaluates failures from the current state of the cluster, unless --healthy is given.
 
-If an agent runs on this node, its record is used: the last hour, or the time in trace.keep.
-Otherwise check sends probes for ten seconds, from a separate port to port 5412 of the peers, which
-must run an agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, with the answer so far.
+If an agent runs on this node, check uses its measurements of the last hour (trace.keep). Otherwise
+it sends probes for ten seconds, from a separate port to port 5412 of the peers, which must run an
+agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, and prints the result so far.
 
---burst is the quick test: 10,000 probes of each of two sizes, a millisecond apart.
+--burst is a quick test with 10,000 small and 10,000 full-size probes, a millisecond apart.
+--soak is a long test. It saves its results in a file, so the same command continues it after
+Ctrl-C or a restart.
+--peer tests the network to a site that has not joined yet. Run 'quorumwatch reflect' there.
 
---soak is the long test. It is kept in a file, so the same command continues after Ctrl-C or a
-restart.
-
---peer tests the path to a site that is not in the cluster yet: run 'quorumwatch reflect' there.
-
-'quorumwatch status' prints the current state of a cluster, for monitoring.`,
+For monitoring, use 'quorumwatch status', which prints the current state of a cluster.`,
 		Example: `  quorumwatch check
   quorumwatch check --all
   quorumwatch check --for 10m --json > monday.json
@@ -86,12 +84,12 @@ restart.
 	flags.BoolVar(&f.own, "own", false, "measure even if an agent runs on this node; all flags about probes imply it")
 	flags.StringVar(&f.trace, "trace", "", "use the trace in this `file`, written by 'quorumwatch mesh' or an agent")
 	addCorosyncConfig(p, cmd, &f.config, "corosync.conf `file` (default: this node's)")
-	f.agent.register(p, cmd, "use the record of the agent at this `host`")
+	f.agent.register(p, cmd, "use the measurements of the agent at this `host`")
 	flags.StringVar(&f.plan, "plan", "", "`file` with the planned corosync.conf")
 	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a node that will join: `name=address`, or name/1=address for link 1; repeatable")
 	f.registerPeer(cmd)
 	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeatable (default: as configured, else found from round-trip times)")
-	flags.BoolVar(&f.healthy, "healthy", false, "evaluate failures in a cluster in which everything works, instead of from the present state")
+	flags.BoolVar(&f.healthy, "healthy", false, "evaluate failures in a cluster in which everything works, instead of from the current state")
 	flags.StringArrayVar(&f.set, "set", nil, setUsage)
 	_ = cmd.MarkFlagFilename("plan", "conf")
 	probing := []string{"for", "burst", "soak", "peer", "port", "code", "key-file", "open"} // these flags imply --own
@@ -130,10 +128,10 @@ restart.
 		}
 		return err
 	}
-	flags.BoolVar(&all, "all", false, "print the whole answer: every limit, path and failure, and the diff of each proposal")
+	flags.BoolVar(&all, "all", false, "print the full report: every check, path and failure, and the diff of each recommended change")
 	flags.BoolVar(&q.nagios, "nagios", false, "print in the format of a monitoring plug-in")
 	flags.BoolVar(&q.yaml, "yaml", false, "print YAML, with the keys of --json")
-	flags.BoolVar(&q.html, "html", false, "print a page that needs no other file")
+	flags.BoolVar(&q.html, "html", false, "print a self-contained HTML page")
 	cmd.AddCommand(newCheckDiffCommand(p))
 	cmd.MarkFlagsMutuallyExclusive("json", "nagios", "yaml", "html")
 	cmd.MarkFlagsMutuallyExclusive("for", "burst", "soak")
@@ -166,7 +164,7 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 	case len(counted) > 0:
 		return whatif.Measured{}, usage("use --site a=NODE,NODE; 'quorumwatch plan' evaluates a new cluster", "--site: check needs node names, not node counts")
 	case f.config != "" && f.plan != "" && (f.agent.named() || f.trace != ""):
-		return whatif.Measured{}, usage("either one replaces the corosync.conf of the record", "--corosync-config and --plan cannot be combined with a record")
+		return whatif.Measured{}, usage("either one replaces the corosync.conf in the trace", "--corosync-config and --plan cannot both be used with --agent or --trace")
 	case f.agent.named():
 		agent, err := q.openAgent(ctx, f.agent)
 		if err != nil {

@@ -15,11 +15,11 @@ func newCheckDiffCommand(p *process) *cobra.Command {
 		Use:   "diff earlier.json later.json",
 		Short: "Compare two saved answers of 'quorumwatch check --json'",
 		Long: `diff compares two answers that were saved with 'quorumwatch check --json'. It shows both results,
-and the limits and paths that have changed.
+and the checks and paths that have changed.
 
 Exit status:
   0  the later answer is as good or better
-  1  it is worse, or a limit has become worse
+  1  it is worse, or one of its checks has become worse
   3  the answers cannot be compared`,
 		Example: "  quorumwatch check diff monday.json tuesday.json",
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -12,7 +12,7 @@ import (
 // whereIsMore returns how the user gets the whole answer. Nobody should repeat a long measurement for it, so that
 // answer is saved in a file.
 func (f *checkFlags) whereIsMore(q *question, r *whatif.Report) string {
-	const repeat = "--all adds every path and failure, and the steps of each fix"
+	const repeat = "--all shows every path and failure, and the steps of each fix"
 	if f.length < time.Minute {
 		return repeat
 	}
@@ -28,5 +28,5 @@ func (f *checkFlags) whereIsMore(q *question, r *whatif.Report) string {
 		return ""
 	}
 
-	return "all of it is in " + file.Name()
+	return "the full report is in " + file.Name()
 }

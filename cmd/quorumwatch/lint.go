@@ -24,8 +24,8 @@ as a diff, and changes nothing itself. Without a FILE it checks this machine's c
 standard input.
 
 With several files, one from each node, it also shows the differences between them. On a node of the
-cluster it also checks the interfaces and routes of the links, and the version of Corosync. It knows
-the same sites as this node's agent, and says so if they are unknown.`,
+cluster it also checks the interfaces and routes of the links, and the version of Corosync. It uses
+the same sites as this node's agent, and tells you if they are unknown.`,
 		Example: `  quorumwatch lint
   quorumwatch lint /etc/pve/corosync.conf.new
   ssh pve2 cat /etc/corosync/corosync.conf | quorumwatch lint /etc/corosync/corosync.conf -`,

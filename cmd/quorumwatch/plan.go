@@ -24,24 +24,26 @@ func newPlanCommand(p *process) *cobra.Command {
 	var f planFlags
 	cmd := &cobra.Command{
 		Use:   "plan [FILE]",
-		Short: "Evaluate failures and changes of a cluster without any traffic",
-		Long: `plan evaluates failures without sending any traffic. From a corosync.conf, or only from sites and
-numbers of nodes, it computes the effective timers, and for every failure of a node, site, link,
-path between sites or QDevice, alone and two at once, who keeps quorum and who is fenced. It
-shows how many nodes may fail, whether the token survives the failure of a link, how often it is
-lost on a lossy network, and whether a failure leaves the HA watchdogs enough time. With a change,
-it compares the current cluster with the changed one. With --move it also judges every state on the
-way, and proposes an order. If the cluster has Ceph, it shows the failures that cost Ceph's quorum.
-It also says how much loss the cluster stands on its last link, and which timers raise that.
+		Short: "Predict the effect of failures and configuration changes on a cluster",
+		Long: `plan predicts which nodes will keep quorum and which will be fenced if a node, a site, a link, the
+connection between two sites or the QDevice fails, alone or together with a second failure. It works
+from a corosync.conf, or from sites and node counts, and sends no traffic.
 
-On a node, and with --agent, the failures start from the present state: the members, links and
-QDevice that work now. Otherwise they start from a healthy cluster. The answer says which.
+It also computes the effective timers, how many node failures the cluster tolerates, whether link
+failover is fast enough, how often the token will time out on a lossy network, whether a failure
+leaves the HA watchdogs enough time, and how much packet loss the cluster tolerates on its only
+working link. If you specify a change, it compares the current cluster with the changed one. With
+--move, it checks every stage of the move and recommends an order. If the cluster has Ceph, it shows
+the failures that leave Ceph without quorum.
 
-Quorum follows votequorum's own rules; link failures and token losses come from a model of Totem and
-knet. To see all effects of a proposal, append its flags.
+On a node, and with --agent, failures start from the current state: the members, links and QDevice
+that work now. Otherwise they start from a healthy cluster. The answer says which state was used.
 
-The answer is good if no single failure has avoidable consequences. A pause is unavoidable, and so
-is the loss of the failed nodes or of the smaller side of a cut.`,
+Quorum is computed by votequorum's own rules; link failover and token timeouts come from a simulation
+of Totem and knet. To see all effects of a recommended change, append its flags to the command.
+
+The answer is good if no single failure has avoidable consequences. A short stall is unavoidable, and
+so is the loss of the failed nodes, or of the smaller side of a network partition.`,
 		Example: `  quorumwatch plan --site a=pve1,pve2 --site b=pve3,pve4          # this machine's corosync.conf
   quorumwatch plan --healthy --down link0 --down qdevice          # with two assumed faults
   quorumwatch plan --site a:3,b:3 --links 2 --rtt 4ms             # a new cluster
@@ -63,7 +65,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	addCorosyncConfig(p, cmd, &f.Config, "corosync.conf `file` (default: this machine's)")
 	flags.StringArrayVar(&f.Sites, "site", nil, "`site`s: a=node,node for nodes of the configuration, or a:3,b:2 without one; repeatable (default: as configured or detected)")
 	flags.StringArrayVar(&f.Network.RTT, "rtt", nil,
-		"round trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
+		"round-trip `time` between sites (5ms), within sites (within=1ms), of a pair (a-b=8ms) or of a link (/1=20ms, a-b/1=20ms)")
 	flags.StringArrayVar(&f.Network.Loss, "loss", nil, "`ratio` of packets lost between sites (1% or 0.01), or in the forms of --rtt")
 	flags.StringArrayVar(&f.Measured, "measured", nil, "take the paths to a site from the answer of check --peer --json: `[site=]file`; repeatable")
 	flags.StringVar(&f.Libknet, "libknet", "", "`version` of libknet, such as 1.25 (default: this machine's if its corosync.conf is used, else a current one)")
@@ -72,9 +74,9 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	flags.StringVar(&f.Watchdog, "watchdog", "", "what fences nodes without quorum: proxmox, none, or the watchdog `timeout` of SBD, such as 5s (default: this machine's if its corosync.conf is used, else proxmox)")
 	flags.StringArrayVar(&f.Down, "down", nil,
 		"assume that this `part` is down: a node, link0, link0:NODE, link0:SITE, link0:A-B, qdevice, qdevice:NODE or qdevice:SITE; repeatable")
-	f.agent.register(p, cmd, "take the cluster, its sites and its present state from the agent at this `host` (default: this node's, if one runs)")
-	flags.BoolVar(&f.Healthy, "healthy", false, "start from a cluster in which everything works, instead of the present state")
-	flags.StringVar(&f.Status, "status", "", "`file` with the output of pvecm status, corosync-quorumtool or corosync-cfgtool -s or -n, as the present state; - for standard input")
+	f.agent.register(p, cmd, "take the cluster, its sites and its current state from the agent at this `host` (default: this node's, if one runs)")
+	flags.BoolVar(&f.Healthy, "healthy", false, "start from a cluster in which everything works, instead of the current state")
+	flags.StringVar(&f.Status, "status", "", "`file` with the output of pvecm status, corosync-quorumtool or corosync-cfgtool -s or -n, as the current state; - for standard input")
 	flags.StringArrayVar(&f.Shared, "shared", nil, "links that fail together because they share a switch, port or provider: `name=link0,link1`; qdevice stands for the path to the QDevice; repeatable")
 	flags.StringVar(&f.Ceph, "ceph", "", "where Ceph's monitors run: a list of `nodes`, outside and qdevice, or none (default: as Ceph or an agent reports)")
 	flags.StringVar(&f.CephConfig, "ceph-config", "", cephConfigUsage)
@@ -87,7 +89,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 	flags.BoolVar(&f.NoDevice, "no-qdevice", false, "remove the QDevice")
 	flags.StringVar(&f.DeviceSite, "qdevice-site", "", "the QDevice's server is at this `site` (default: a separate site)")
 	flags.StringArrayVar(&f.Changes.Set, "set", nil, setUsage)
-	flags.BoolVar(&f.Thorough, "thorough", false, "run the model twenty times as long, for more precise figures")
+	flags.BoolVar(&f.Thorough, "thorough", false, "run the simulation twenty times as long, for more precise figures")
 
 	name := func(n model.Node) string { return n.Name }
 	_ = cmd.RegisterFlagCompletionFunc("ha", f.complete(p, name, "all", "none"))
@@ -122,7 +124,7 @@ is the loss of the failed nodes or of the smaller side of a cut.`,
 		f.Amend(r, &in.Cluster)
 		return r, nil
 	})
-	flags.BoolVar(&q.all, "all", false, "list every case separately")
+	flags.BoolVar(&q.all, "all", false, "also print the timers, the simulation results and double failures, and list every failure separately")
 	flags.BoolVar(&f.print, "print-conf", false, "print only the corosync.conf that --set makes, with the next config_version")
 	for _, other := range []string{"json", "move", "add-node", "remove-node", "links", "qdevice", "no-qdevice", "status"} {
 		cmd.MarkFlagsMutuallyExclusive("print-conf", other)

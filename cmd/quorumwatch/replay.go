@@ -19,17 +19,17 @@ func newReplayCommand(p *process) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "replay [trace]",
-		Short: "Simulate the token on a recorded network, with any settings",
-		Long: `replay runs a trace (the delay and loss of packets on all paths of the cluster) through a model of
+		Short: "Simulate Corosync on a recorded network, with any settings",
+		Long: `replay runs a trace (the latency and packet loss on all paths of the cluster) through a simulation of
 Corosync's token and knet's links, with the settings that were in force, and with others for
-comparison. It shows how often and when the token would have been lost, and which paths lost packets
-then.
+comparison. It shows how often the token would have timed out. --all also shows when, and which
+paths were losing packets at that time.
 
-The trace is a file that an agent wrote around an incident (folder traces in state_dir), or that was
-downloaded from its /api/v1/trace. Without a file, the record of this node's agent is used.
+The trace is a file that an agent saved around an incident (in the directory traces in state_dir),
+or that you downloaded from its /api/v1/trace. Without a file, replay asks this node's agent.
 
-No record contains the phases of Corosync's timers, so the settings are run many times with
-different phases.`,
+A trace does not show at which moments Corosync's timers fired, so each set of settings is simulated
+many times with different timing.`,
 		Example: `  quorumwatch replay   # the last hour, from this node's agent
   quorumwatch replay incident.trace --set totem.token=3000 \
       --set totem.token_retransmits_before_loss_const=8
@@ -42,9 +42,9 @@ different phases.`,
 	}
 	from.register(p, cmd)
 	cmd.Flags().StringArrayVar(&compare, "compare", nil, "another set of `settings` to compare: key=value,key=value; repeatable")
-	cmd.Flags().IntVar(&passes, "passes", whatif.DefaultRuns, "`number` of runs for each set of settings, with different phases of Corosync's timers")
-	cmd.Flags().BoolVar(&withoutDowntimes, "without-outages", false, "leave out outages longer than the token, as advise does")
-	newWhatIf(p, cmd, func(ctx context.Context, q *question, args []string) (*whatif.Report, error) {
+	cmd.Flags().IntVar(&passes, "passes", whatif.DefaultRuns, "`number` of runs for each set of settings, each with different timing")
+	cmd.Flags().BoolVar(&withoutDowntimes, "without-outages", false, "leave out network partitions (outages longer than the token timeout), as advise does")
+	q := newWhatIf(p, cmd, func(ctx context.Context, q *question, args []string) (*whatif.Report, error) {
 		if passes < 1 || passes > 10_000 {
 			return nil, usage("20 runs give a rough range, 200 a precise one", "--passes: %d is not between 1 and 10000", passes)
 		}
@@ -62,13 +62,14 @@ different phases.`,
 			return nil, err
 		}
 		if r.Answer == whatif.Bad {
-			r.Next = []string{"replay tests only the given settings; 'quorumwatch advise' searches for better ones"}
+			r.Next = []string{"run 'quorumwatch advise' to search for better settings; replay tests only the given ones"}
 		}
 		if !withoutDowntimes && splits(r) {
-			r.Next = append(r.Next, "no setting helps against a cut: --without-outages judges the settings on the rest of the record")
+			r.Next = append(r.Next, "no setting helps against a network partition; add --without-outages to evaluate the settings on the rest of the trace")
 		}
 		return r, nil
 	})
+	cmd.Flags().BoolVar(&q.all, "all", false, "also print the timers, all simulation results and the time of each token timeout")
 	return cmd
 }
 

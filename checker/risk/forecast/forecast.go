@@ -47,7 +47,7 @@ func (f *Forecast) sentence() string {
 	for _, e := range []struct {
 		what string
 		Rate
-	}{{"a link flap", f.LinkFlap}, {"a token loss", f.TokenLoss}, {"a split", f.Split}, {"a loss of quorum", f.QuorumLoss}} {
+	}{{"a link flap", f.LinkFlap}, {"a token timeout", f.TokenLoss}, {"a cluster split", f.Split}, {"a loss of quorum", f.QuorumLoss}} {
 		if e.Rare && len(parts) == 0 && f.TokenLoss.Every > 0 { // Too few flaps were simulated.
 			continue
 		}
@@ -56,7 +56,7 @@ func (f *Forecast) sentence() string {
 			break // the others follow from it, so they are rarer still
 		}
 	}
-	text := "at this rate " + strings.Join(parts, ", ")
+	text := "at this rate, expect " + strings.Join(parts, ", ")
 	if !f.Steady {
 		text += "; the network is changing"
 	}
@@ -245,12 +245,12 @@ func (r Rate) Text() string {
 	return fmt.Sprintf("every %s (%s to %s)", format.Rough(r.Every.Duration()), format.Rough(r.Least.Duration()), format.Rough(r.Most.Duration()))
 }
 
-// String returns the events per hour and their interval, such as "3.2 times an hour (2 to 5)".
+// String returns the events per hour and their interval, such as "3.2 times an hour (90 % interval: 2 to 5)".
 func (r Rate) String() string {
 	if r.Rare {
 		return "at most " + format.Number(r.High) + " times an hour"
 	}
-	return fmt.Sprintf("%s times an hour (%s to %s)", format.Number(r.PerHour), format.Number(r.Low), format.Number(r.High))
+	return fmt.Sprintf("%s times an hour (90 %% interval: %s to %s)", format.Number(r.PerHour), format.Number(r.Low), format.Number(r.High))
 }
 
 // gammaInterval returns the 90 % interval of a gamma distribution with this mean and variance (Wilson and Hilferty 1931).

@@ -156,5 +156,5 @@ func (e evidence) insufficient(paths int) (reason string, wait time.Duration) {
 		return "", 0
 	}
 
-	return fmt.Sprintf("not enough data: %s of probes; a first figure after %s", format.Rough(e.window), format.Rough(enoughTime)), enoughTime - e.window
+	return fmt.Sprintf("not enough data: the probes cover %s, and a forecast needs %s", format.Rough(e.window), format.Rough(enoughTime)), enoughTime - e.window
 }

@@ -7,6 +7,23 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
+// todo writes what check has found to change.
+func (a *answerWriter) todo() {
+	if a.Check == nil {
+		return
+	}
+
+	for k, t := range a.Check.Todo {
+		a.Wrap(todoLabel(k, t), labels, t.Text)
+		if t.Step != "" {
+			a.Wrap("", labels, t.Step)
+		}
+		if t.Command != "" {
+			a.Line("%s", indented(t.Command))
+		}
+	}
+}
+
 // check writes the measurements and the limits that they were checked against.
 func (a *answerWriter) check() {
 	if a.Check == nil {
@@ -18,18 +35,6 @@ func (a *answerWriter) check() {
 	a.list("findings", serious)
 
 	a.Line("")
-	for k, t := range a.Check.Todo {
-		a.Wrap(todoLabel(k, t), labels, t.Text)
-		if t.Step != "" {
-			a.Wrap("", labels, t.Step)
-		}
-		if t.Command != "" {
-			a.Line("%s", indented(t.Command))
-		}
-	}
-	if len(a.Check.Todo) > 0 {
-		a.Line("")
-	}
 	for _, l := range a.Check.Limits {
 		a.Wrap(labelOf(l.Status), labels, l.Title()+": "+l.Text)
 		if l.Cure != "" {
@@ -49,10 +54,10 @@ func (a *answerWriter) margin() string {
 	token := a.Last().Timers.Token
 
 	if v.Where == "" {
-		return "unknown; the token is " + format.Time(token.Duration())
+		return "unknown; the token timeout is " + format.Time(token.Duration())
 	}
 
-	return fmt.Sprintf("%s of the token timeout of %s was left by the worst gap, %s: %s",
+	return fmt.Sprintf("%s of the token timeout (%s) was left after the longest gap, which lasted %s (%s)",
 		format.Margin(1-float64(v.Gap)/float64(token)), format.Time(token.Duration()), format.Time(v.Gap.Duration()), v.Where)
 }
 
@@ -72,7 +77,7 @@ func (a *answerWriter) findings() (serious, others []string) {
 // pathTable writes the figures of each path.
 func (a *answerWriter) pathTable() {
 	v := a.Check
-	rows := [][]string{{"path", "size", "lost", "there", "back", "burst", "worst gap", "round trip", "99.9 %", "max"}}
+	rows := [][]string{{"path", "size", "lost", "out", "back", "in a row", "longest gap", "latency", "99.9 %", "max"}}
 	for _, p := range v.Paths {
 		name := fmt.Sprintf("%s link %d", p.Peer, p.Link)
 		for _, size := range []struct {

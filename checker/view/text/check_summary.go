@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Summary writes the answer of check on one screen: the verdict, what was measured, the things to change, and the next
-// step. Its last line is more, which says where the rest is. WhatIf writes all of it.
+// Summary writes the answer of check on one screen: the verdict, the things to change, the next step, and what was
+// measured. Its last line is more, which says where the rest is. WhatIf writes all of it.
 func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 	if r.Check == nil { // Corosync refuses the file.
 		return WhatIf(w, r, columns, false)
@@ -19,11 +19,12 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 
 	s := &summary{Report: r, screen: screen{columns: columns}}
 	s.text(vital, r.Label(), s.verdict())
-	s.optional(minor, "question", checkQuestion)
-	s.basis()
+	s.todo()
+	s.next()
 
 	s.line("")
-	s.todo()
+	s.optional(minor, "question", checkQuestion)
+	s.basis()
 	s.otherLimits()
 	s.comparison()
 
@@ -34,7 +35,6 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 	table := s.parts[len(s.parts)-1]
 
 	s.line("")
-	s.next()
 	s.text(vital, "more", more)
 
 	if s.height() > screenLines {
@@ -78,7 +78,7 @@ func (s *summary) verdict() string {
 	case changes > 0 && s.Answer == whatif.Change:
 		return counts
 	case changes > 0 && s.Answer == whatif.Bad:
-		return counts + "; no setting replaces the repair"
+		return counts + "; a repair is needed, because no setting is enough"
 	case len(s.Check.Todo) == 0:
 		return s.Text
 	case s.Answer == whatif.Good:
@@ -164,7 +164,7 @@ func (s *summary) otherLimits() {
 			names = append(names, l.Title())
 		}
 		if status == whatif.Pass && s.Last().Tolerance != nil {
-			names = append(names, "it tolerates "+s.Last().Tolerance.LossText()+" packet loss")
+			names = append(names, "tolerance ("+s.Last().Tolerance.LossText()+" packet loss on the only working link)")
 		}
 
 		if len(names) > 0 {
@@ -194,7 +194,7 @@ func (s *summary) comparison() {
 
 		switch row := []string{name, before.text, after[i].text}; {
 		case before.text == after[i].text:
-		case name == "token", subject == "worst token delay":
+		case name == tokenFigure, subject == delayFigure:
 			rows = append(rows, row)
 		default:
 			others = append(others, row)
@@ -216,7 +216,7 @@ func (s *summary) next() {
 
 	switch first := s.firstStep(); {
 	case first.Repair:
-		s.text(major, "NEXT", "repair that, and check again")
+		s.text(major, "NEXT", "repair the fault, then check again")
 	case first.Command != "":
 		s.text(major, "NEXT", first.Text+":")
 		s.line(indented(first.Command))

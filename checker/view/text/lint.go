@@ -42,14 +42,14 @@ func Lint(w io.Writer, l *whatif.Linted, columns int) error {
 				s.Line("")
 				s.Wrap("FIX", labels, f.Cure.Text)
 				if len(f.Cure.Leaves) > 0 {
-					s.Wrap("", labels, "that is not enough; correct this by hand: "+strings.Join(f.Cure.Leaves, ", "))
+					s.Wrap("", labels, "this fix is not complete; correct the following by hand: "+strings.Join(f.Cure.Leaves, ", "))
 				}
 				s.diff(f.Cure.Diff)
 				if f.Cure.Caution != "" {
 					s.Wrap("CAUTION", labels, f.Cure.Caution)
 				}
 				if f.Answer != whatif.Bad {
-					s.Wrap("", labels, corosync.EditRule+"; the steps: "+manual.Page("guide/network.md#apply-them"))
+					s.Wrap("", labels, corosync.EditRule+"; for the steps, see "+manual.Page("guide/network.md#apply-them"))
 				}
 				s.Line("")
 			}

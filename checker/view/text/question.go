@@ -2,9 +2,9 @@ package text
 
 // The questions that lint, plan and check answer. One cluster can get three verdicts, so each command names its own.
 const (
-	lintQuestion  = "are there mistakes in the configuration? ('plan' tries failures)"
-	planQuestion  = "what would failures cost? ('check' measures the network)"
-	checkQuestion = "what would cost this cluster a fence, in its setup or on its network?"
+	lintQuestion  = "are there mistakes in the configuration? (to simulate failures, use 'plan')"
+	planQuestion  = "what will happen if something fails? (to measure the network, use 'check')"
+	checkQuestion = "what in the configuration or the network could get nodes fenced?"
 )
 
 // question writes the question of plan or check.

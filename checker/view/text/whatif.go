@@ -14,23 +14,21 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
-// WhatIf writes the result of plan, replay, advise or check as text, wrapped at columns where possible: first the answer, then the figures, then the advice.
-// It combines similar failures unless all is set.
+// WhatIf writes the result of plan, replay, advise or check as text, wrapped at columns where possible: first the verdict and
+// what to do, then what that rests on. With all, it adds the tables of the model, and does not combine similar failures.
 func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 	a := &answerWriter{Report: r, Writer: Writer{Columns: columns}, all: all}
 	a.Wrap(r.Label(), labels, r.Text)
-	for i, reason := range r.Reasons {
-		a.Wrap([...]string{"why", ""}[min(i, 1)], labels, reason)
-	}
-	a.question()
-	a.record()
-	a.downtimes()
+	a.todo()
+	a.beside("NEXT", r.Next)
+	a.beside("why", r.Reasons)
+
 	if len(r.Settings) == 0 { // Corosync refuses the file
 		a.proposals()
 	} else {
 		a.settings()
 	}
-	a.list("NEXT", r.Next)
+
 	_, err := a.WriteTo(w)
 	return err
 }
@@ -39,39 +37,66 @@ func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 type answerWriter struct {
 	*whatif.Report
 	Writer
-	all bool // list every failure separately
+	all bool // show the tables of the model, and list every failure separately
 }
+
+// beside writes some texts beside one label.
+func (a *answerWriter) beside(label string, texts []string) {
+	for _, text := range texts {
+		a.Wrap(label, labels, text)
+		label = ""
+	}
+}
+
+// showsModel reports whether the answer has the tables of the model. Summary is the short form of check, so its long form has them.
+func (a *answerWriter) showsModel() bool { return a.all || a.Check != nil }
 
 // isPlan reports whether the answer is about failures, without a measurement.
 func (a *answerWriter) isPlan() bool {
 	return len(a.Settings) > 0 && a.Last().Layout != nil && a.Check == nil
 }
 
-// settings writes the cluster, its figures and the proposals.
+// settings writes the proposals, the cluster and its figures.
 func (a *answerWriter) settings() {
-	a.cluster()
-	if a.Guests > 0 {
-		a.Wrap("traffic", labels, "modelled for "+format.Count(a.Guests, "running guest"))
-	}
-	a.check()
-	a.jobs()
-	if a.isPlan() { // weak points and proposals belong on the first screen
+	if a.isPlan() { // Its proposals have no steps, so they fit on the first screen.
 		a.way()
 		a.weak()
 		a.proposals()
-		a.tolerance()
 	}
-	a.figures()
-	a.failures()
-	a.events()
-	a.logged()
-	a.tried()
+
+	a.Line("")
+	a.question()
+	a.record()
+	a.downtimes()
+	a.cluster()
+	if a.Guests > 0 {
+		a.Wrap("traffic", labels, "simulated for "+format.Count(a.Guests, "running guest"))
+	}
+
+	a.check()
+	a.jobs()
 	if !a.isPlan() {
 		a.proposals()
-		a.tolerance()
 	}
+	a.tolerance()
+
+	a.figures()
+	a.failures()
+	if a.showsModel() {
+		a.events()
+		a.logged()
+		a.tried()
+	}
+
 	if a.Check == nil { // check lists its notes among the limits
 		a.list("NOTES", slices.Concat(a.Notes, a.Last().Notes))
+	}
+	switch {
+	case a.showsModel():
+	case a.isPlan():
+		a.list("more", []string{"--all shows the timers, the simulation results and double failures"})
+	default:
+		a.list("more", []string{"--all shows the timers and the simulation results"})
 	}
 }
 
@@ -80,12 +105,12 @@ func (a *answerWriter) record() {
 	if e == nil || a.Check != nil {
 		return
 	}
-	a.Wrap("record", labels, fmt.Sprintf("of %s, %s UTC, %s long; %s of the packets lost, %s unknown",
+	a.Wrap("trace", labels, fmt.Sprintf("recorded by %s from %s UTC for %s; %s of the packets were lost, and %s were not measured",
 		e.Author, e.Start.Format("2006-01-02 15:04:05"), format.Time(e.Length.Duration()),
 		format.Percent(e.Lost), format.Percent(e.Unknown)))
 	for _, l := range e.Links {
 		if l.Loss > 0 {
-			a.Wrap("", labels, fmt.Sprintf("link %d lost %s from %s to %s at worst", l.Link, format.Percent(l.Loss), l.From, l.To))
+			a.Wrap("", labels, fmt.Sprintf("the worst path of link %d had %s packet loss, from %s to %s", l.Link, format.Percent(l.Loss), l.From, l.To))
 		}
 	}
 	logged, losses := map[string]int{}, []string{}
@@ -94,17 +119,22 @@ func (a *answerWriter) record() {
 			losses = append(losses, a.clock(m.At))
 		}
 	}
+	names := map[string]string{
+		trace.KindTokenLost: "token timeout", trace.KindTokenWarning: "token warning",
+		trace.KindMembership: "membership change", trace.KindLinkDown: "link-down event",
+	}
+
 	var parts []string
 	for _, kind := range []string{trace.KindTokenLost, trace.KindTokenWarning, trace.KindMembership, trace.KindLinkDown} {
 		if logged[kind] > 0 {
-			parts = append(parts, fmt.Sprintf("%d × %s", logged[kind], strings.ReplaceAll(kind, "-", " ")))
+			parts = append(parts, format.Count(logged[kind], names[kind]))
 		}
 	}
 	if len(losses) > 0 {
 		parts[0] += " (" + strings.Join(losses[:min(len(losses), 5)], ", ") + ")"
 	}
 	if len(parts) > 0 {
-		a.Wrap("", labels, "Corosync logged in this period: "+strings.Join(parts, ", "))
+		a.Wrap("", labels, "in this period, Corosync logged "+strings.Join(parts, ", "))
 	}
 }
 
@@ -114,9 +144,9 @@ func (a *answerWriter) downtimes() {
 		return
 	}
 	longest := a.Record.LongestOutage()
-	a.Wrap("outages", labels, fmt.Sprintf("%d longer than the token timeout; the longest lasted %s, from %s to %s at %s. "+
-		"The model's figures leave them out, because no setting helps against a cut; those of 'quorumwatch replay' include them by default",
-		len(a.Record.Outages()), format.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
+	a.Wrap("outages", labels, fmt.Sprintf("the trace has %s; the longest lasted %s, from %s to %s at %s. "+
+		"The simulation leaves partitions out, because no setting helps against them; 'quorumwatch replay' includes them by default",
+		format.Count(len(a.Record.Outages()), "network partition"), format.Time(longest.Length.Duration()), longest.From, longest.To, a.clock(longest.At)))
 }
 
 // clock formats a time of the record as time of day.
@@ -196,17 +226,17 @@ func (a *answerWriter) clusterFacts() (facts []labelled) {
 	if a.Check == nil {
 		var hints []string
 		if sites[0] == "" {
-			hints = append(hints, "the sites (--site)")
+			hints = append(hints, "the site of each node (--site)")
 		}
 		switch {
 		case slices.ContainsFunc(a.Last().Failures, func(f whatif.Failure) bool { return f.Kind == whatif.SharedDown }):
 		case len(l.Links) > 1:
-			hints = append(hints, "links that share a switch or port (--shared)")
+			hints = append(hints, "whether links share a switch or port (--shared)")
 		case len(l.Links) == 1 && l.Device != "":
 			hints = append(hints, "whether the QDevice is behind the link's switch (--shared)")
 		}
 		if len(hints) > 0 {
-			add("unknown", strings.Join(hints, ", "))
+			add("unknown", strings.Join(hints, "; "))
 		}
 	}
 	return facts
@@ -223,10 +253,42 @@ func (a *answerWriter) head(i int) string {
 	return "changed"
 }
 
-// figures writes a table that compares the settings.
+// figures writes a table that compares the settings. Without the tables of the model, it has only what the user's changes alter.
 func (a *answerWriter) figures() {
+	rows := Figures(a.Report)
+	if !a.showsModel() {
+		if rows = differing(rows); len(a.Settings) == 1 || len(rows) == 1 {
+			return
+		}
+	}
+
 	a.Line("")
-	a.Table(Figures(a.Report))
+	a.Table(rows)
+}
+
+// differing returns the head of a table of Figures, the rows whose values differ, and the rows that these belong to.
+func differing(rows [][]string) [][]string {
+	kept := [][]string{rows[0]}
+
+	var parent []string // It is nil once it is kept.
+	for _, row := range rows[1:] {
+		isDetail := strings.HasPrefix(row[0], " ")
+		if !isDetail {
+			parent = row
+		}
+		if !slices.ContainsFunc(row[2:], func(value string) bool { return value != row[1] }) {
+			continue
+		}
+
+		if parent != nil {
+			kept, parent = append(kept, parent), nil
+		}
+		if isDetail {
+			kept = append(kept, row)
+		}
+	}
+
+	return kept
 }
 
 // Figures returns the table that compares the settings of an answer. Its first row is the head. A name that begins with a
@@ -254,6 +316,12 @@ func Figures(r *whatif.Report) [][]string {
 	return slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row[1:], "") == "" })
 }
 
+// The names of the figures that the summary of check shows first.
+const (
+	tokenFigure = "token timeout"
+	delayFigure = "longest token delay"
+)
+
 // figure is one row of the table for one setting.
 type figure struct {
 	name, text string
@@ -277,13 +345,13 @@ func figuresOf(s *whatif.Setting) []figure {
 		votes = fmt.Sprintf("%d, %d needed", l.Expected, l.Needed)
 		switch {
 		case l.Stopped != "":
-			spare = "NO QUORUM now"
+			spare = "none: no quorum now"
 		case l.Expected == 0:
 			spare = "votes are not counted"
 		case l.SpareNodes == 0:
-			spare = "no node"
+			spare = "none"
 		default:
-			spare = "any " + format.Count(l.SpareNodes, "node")
+			spare = fmt.Sprint(l.SpareNodes)
 		}
 	}
 	t := &s.Timers
@@ -302,21 +370,21 @@ func figuresOf(s *whatif.Setting) []figure {
 	}
 	return []figure{
 		{name: "votes", text: votes},
-		{name: "may fail", text: spare, detail: true},
-		{name: "token", text: format.Time(t.Token.Duration())},
-		{name: "once around the ring", text: format.Time(t.Round.Duration()), detail: true},
-		{name: "freeze after a failure", text: format.Time(t.Freeze.Duration())},
-		{name: "knet pings every", text: format.Time(t.PingInterval.Duration())},
-		{name: "with a timeout of", text: format.Time(t.PingTimeout.Duration()), detail: true},
-		{name: "token delay if a link dies", text: linkGap},
-		{name: "the token is lost", text: linkLost, detail: true},
-		{name: "worst token delay", text: gap},
-		{name: "the token is lost", text: lost, detail: true},
-		{name: "losses per hour", text: losses, detail: true},
-		{name: "with nodes lost", text: splits, detail: true},
-		{name: "links down per hour", text: downs, detail: true},
-		{name: "expected losses per hour", text: expected},
-		{name: "its last link may lose", text: stands},
+		{name: "node failures tolerated", text: spare, detail: true},
+		{name: tokenFigure, text: format.Time(t.Token.Duration())},
+		{name: "one token rotation", text: format.Time(t.Round.Duration()), detail: true},
+		{name: "stall after a failure", text: format.Time(t.Freeze.Duration())},
+		{name: "knet ping interval", text: format.Time(t.PingInterval.Duration())},
+		{name: "ping timeout", text: format.Time(t.PingTimeout.Duration()), detail: true},
+		{name: "token delay during link failover", text: linkGap},
+		{name: "token timeout reached", text: linkLost, detail: true},
+		{name: delayFigure, text: gap},
+		{name: "token timeout reached", text: lost, detail: true},
+		{name: "token timeouts per hour", text: losses, detail: true},
+		{name: "of these, with nodes leaving", text: splits, detail: true},
+		{name: "link-down events per hour", text: downs, detail: true},
+		{name: "expected token timeouts per hour", text: expected},
+		{name: "packet loss tolerated on one link", text: stands},
 	}
 }
 
@@ -330,9 +398,9 @@ func perHour(r checker.Rate) string {
 	case r.PerHour != 0:
 		return "at most " + format.Number(r.High)
 	case r.High > uselessBound:
-		return "too short to tell"
+		return "trace too short"
 	}
-	return "0 (at most " + format.Number(r.High) + ")"
+	return "none seen (could be up to " + format.Number(r.High) + ")"
 }
 
 // share formats a time and its share of the token timeout.
@@ -340,7 +408,7 @@ func share(d, token format.Seconds) string {
 	return fmt.Sprintf("%s (%s)", format.Time(d.Duration()), format.Percent(float64(d)/float64(token)))
 }
 
-// failures lists the consequences of each failure, and of pairs of failures that are worse together.
+// failures lists the consequences of each failure.
 func (a *answerWriter) failures() {
 	all := a.Last().Failures
 	if len(all) == 0 {
@@ -356,7 +424,7 @@ func (a *answerWriter) failures() {
 		}
 	}
 
-	a.Line("\nIF THIS FAILS (%d), worst first", len(single))
+	a.Line("\nSINGLE FAILURES (%d), worst first", len(single))
 	for _, same := range whatif.Alike(single) {
 		if !a.all {
 			a.Wrap("  "+whatif.NameOf(same, all), column, failureText(&same[0]))
@@ -366,6 +434,15 @@ func (a *answerWriter) failures() {
 			a.Wrap("  "+f.Name, column, failureText(&f))
 		}
 	}
+
+	if a.showsModel() {
+		a.doubleFailures(double, column)
+	}
+}
+
+// doubleFailures lists the failures that take two links, and the pairs of failures that are worse together.
+func (a *answerWriter) doubleFailures(double []whatif.Failure, column int) {
+	all := a.Last().Failures
 
 	type pair struct {
 		impact whatif.Impact
@@ -389,7 +466,7 @@ func (a *answerWriter) failures() {
 		}
 	}
 	if len(cases)+len(double) > 0 {
-		a.Line("\nIF TWO FAIL TOGETHER, with effects that neither has alone")
+		a.Line("\nDOUBLE FAILURES that are worse than either failure alone")
 	}
 	for _, same := range whatif.Alike(double) {
 		names := make([]string, len(same))
@@ -399,8 +476,8 @@ func (a *answerWriter) failures() {
 		a.Wrap("  all links between two sites", column, failureText(&same[0])+" ("+strings.Join(names, ", ")+")")
 	}
 	words := map[whatif.Impact]string{
-		whatif.Partial: "some lose quorum", whatif.Unstable: "the ring does not settle", whatif.Stopped: "NO QUORUM",
-		whatif.SplitBrain: "BOTH SIDES keep quorum",
+		whatif.Partial: "some nodes will lose quorum", whatif.Unstable: "the membership will keep changing", whatif.Stopped: "the cluster will lose quorum",
+		whatif.SplitBrain: "both sides will keep quorum (split brain)",
 	}
 	worstFirst := func(x, y pair) int { return cmp.Or(cmp.Compare(y.impact, x.impact), cmp.Compare(x.kinds, y.kinds)) }
 	for _, p := range slices.SortedFunc(maps.Keys(cases), worstFirst) {
@@ -418,7 +495,7 @@ func (a *answerWriter) failures() {
 // failureText returns the result of a failure, and that in the healthy cluster if the present state makes it worse.
 func failureText(f *whatif.Failure) string {
 	if f.Worse {
-		return f.Text + " (when healthy: " + f.Healthy + ")"
+		return f.Text + " (in a healthy cluster: " + f.Healthy + ")"
 	}
 	return f.Text
 }
@@ -435,11 +512,11 @@ func (a *answerWriter) events() {
 	left := events[min(len(events), most):]
 	events = events[:len(events)-len(left)]
 	slices.SortFunc(events, func(x, y whatif.Event) int { return cmp.Compare(x.At, y.At) })
-	a.Line("\nTOKEN LOSSES IN THE MODEL")
+	a.Line("\nTOKEN TIMEOUTS IN THE SIMULATION")
 	for _, e := range events {
-		text := fmt.Sprintf("in %d of %d runs, for up to %s", e.Runs, s.Ring.Runs, format.Time(e.Stop.Duration()))
+		text := fmt.Sprintf("in %d of %d runs, with a stall of up to %s", e.Runs, s.Ring.Runs, format.Time(e.Stop.Duration()))
 		if e.Split {
-			text += ", nodes left"
+			text += " and nodes leaving the membership"
 		}
 		a.Wrap("  "+a.clock(e.At), 14, text+": "+e.Where)
 	}
@@ -457,11 +534,11 @@ func (a *answerWriter) logged() {
 	logged := slices.DeleteFunc(slices.Clone(a.Record.Logged), func(m whatif.Mark) bool { return m.Kind != trace.KindTokenLost })
 	for i, runs := range s.Ring.Logged {
 		if i == 0 {
-			a.Line("\nTOKEN LOSSES THAT COROSYNC LOGGED")
+			a.Line("\nTOKEN TIMEOUTS THAT COROSYNC LOGGED")
 		}
-		text := fmt.Sprintf("the model also lost it in %d of %d runs", runs, s.Ring.Runs)
+		text := fmt.Sprintf("the simulation reproduced it in %d of %d runs", runs, s.Ring.Runs)
 		if runs == 0 {
-			text = "the model did not lose it: either it is lost only in rare phases of the timers, or the cause is not in the record (a stopped daemon, a stalled host, unknown paths)"
+			text = "the simulation did not reproduce it: either it depends on rare timing, or the trace does not show its cause (a stopped daemon, a stalled host, unmeasured paths)"
 		}
 		a.Wrap("  "+a.clock(logged[i].At), 14, text)
 	}

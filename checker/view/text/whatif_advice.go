@@ -15,12 +15,8 @@ func (a *answerWriter) weak() {
 		return
 	}
 	a.Line("\nWEAK POINTS")
-	column := 0
 	for _, w := range weak {
-		column = max(column, min(width(w.Name), 24)+4)
-	}
-	for _, w := range weak {
-		a.Wrap("  "+w.Name, column, w.Text)
+		a.Wrap("  -", 4, w.Sentence())
 	}
 }
 
@@ -30,14 +26,14 @@ func (a *answerWriter) tried() {
 	if len(a.Tried) == 0 || a.Last().Layout != nil {
 		return
 	}
-	rows := [][]string{{"token losses per hour", "without token", "settings tried"}}
+	rows := [][]string{{"token timeouts per hour", "longest token delay", "change that was tested"}}
 	for _, s := range a.Tried[:min(len(a.Tried), most)] {
 		losses, gap, text := "", "", s.Name
 		if s.Ring != nil {
 			losses, gap = perHour(s.Ring.Losses), share(s.Ring.WorstGap, s.Timers.Token)
 		}
 		if s.Refused != "" {
-			text += "; refused: " + s.Refused
+			text += "; rejected: " + s.Refused
 		}
 		rows = append(rows, []string{losses, gap, text})
 	}
@@ -53,15 +49,18 @@ func (a *answerWriter) proposals() {
 	switch {
 	case len(a.Proposals) == 0:
 	case len(a.Absent) > 0:
-		a.Line("\nWHAT HELPS when every node is a member, or was removed")
+		a.Line("\nRECOMMENDED CHANGES, once every node is a member again or has been removed")
 	case a.Answer == whatif.Bad && a.Check != nil:
-		a.Line("\nWHAT HELPS, but does not replace the repair")
+		a.Line("\nRECOMMENDED CHANGES, which do not replace the repair")
 	default:
-		a.Line("\nWHAT HELPS")
+		a.Line("\nRECOMMENDED CHANGES")
 	}
 	for _, p := range a.Proposals {
-		a.Wrap("  ", 2, a.title(p))
+		a.Wrap("  -", 4, p.Text)
 		a.Wrap("    ", 4, p.Effect.Words())
+		if p.Change != "" && (p.Request == nil || !a.showsSteps()) { // A change request lists its keys itself.
+			a.Wrap("    ", 4, "flags for plan: "+p.Change)
+		}
 		if p.Caution != "" {
 			a.Wrap("    ", 4, p.Caution)
 		}
@@ -69,14 +68,6 @@ func (a *answerWriter) proposals() {
 			a.procedure(p)
 		}
 	}
-}
-
-// title names a proposal. A change request lists its keys itself.
-func (a *answerWriter) title(p whatif.Proposal) string {
-	if p.Change == "" || p.Request != nil && a.showsSteps() {
-		return p.Text
-	}
-	return p.Change + ": " + p.Text
 }
 
 // showsSteps reports whether the answer says how to make a change. plan only shows its effect.
@@ -94,7 +85,7 @@ func (a *answerWriter) procedure(p whatif.Proposal) {
 		a.Line("\nCHANGES IN corosync.conf")
 	}
 	for _, k := range q.Keys {
-		a.Wrap("  ", 2, fmt.Sprintf("%s: now %s, then %s", k.Key, k.OldText(), k.NewText()))
+		a.Wrap("  ", 2, fmt.Sprintf("%s: old value %s, new value %s", k.Key, k.OldText(), k.NewText()))
 		a.Wrap("    ", 4, k.Reason)
 	}
 	if p.Diff != "" {
@@ -111,7 +102,7 @@ func (a *answerWriter) procedure(p whatif.Proposal) {
 
 	a.steps("STEPS", p.Steps)
 	a.steps("HOW TO VERIFY", q.Verify)
-	a.steps("THE WAY BACK, only if the change has to be undone", q.WayBack)
+	a.steps("ROLLBACK, only if the change has to be undone", q.WayBack)
 }
 
 func (a *answerWriter) steps(heading string, steps []manual.Step) {
@@ -141,7 +132,7 @@ func (a *answerWriter) jobs() {
 		return
 	}
 
-	a.Line("\nJOBS THAT NEED A LIMIT")
+	a.Line("\nJOBS THAT NEED A BANDWIDTH LIMIT")
 	for _, l := range lacking {
 		a.Wrap("  ", 2, l.Text)
 		a.Wrap("    ", 4, l.Step)

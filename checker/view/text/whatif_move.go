@@ -17,21 +17,22 @@ func (a *answerWriter) way() {
 	if way.Safe {
 		a.Line("\nTHE MOVE, in a safe order")
 	} else {
-		a.Line("\nTHE MOVE, in the least harmful order; X marks what is not safe")
+		a.Line("\nTHE MOVE, in the least risky order; X marks the unsafe stages")
 	}
 
 	for i := range way.Steps {
 		a.step(i+1, &way.Steps[i])
 	}
 	if len(way.Accepted) > 0 {
-		a.Wrap("  ", 2, "Not counted, because the first or the last layout does not survive it either: "+someOf(way.Accepted, a.all)+".")
+		a.Wrap("  ", 2, "These failures were ignored, because the cluster would not survive them before or after the move either: "+someOf(way.Accepted, a.all)+".")
 	}
 
 	if len(way.Remedies) > 0 {
-		a.Line("\nWHAT MAKES THE MOVE SAFE, each alone")
+		a.Line("\nANY ONE OF THESE CHANGES MAKES THE MOVE SAFE")
 	}
 	for _, r := range way.Remedies {
-		a.Wrap("  ", 2, r.Change+": "+r.Text)
+		a.Wrap("  -", 4, r.Text)
+		a.Wrap("    ", 4, "flags for plan: "+r.Change)
 	}
 }
 
@@ -46,17 +47,17 @@ func (a *answerWriter) step(number int, s *whatif.Step) {
 		a.Wrap("  "+mark+"   "+label, column, text)
 	}
 
-	a.Wrap(fmt.Sprintf("  %d.", number), 6, fmt.Sprintf("%s from %s to %s", s.Node, s.From, s.To))
+	a.Wrap(fmt.Sprintf("  %d.", number), 6, fmt.Sprintf("move %s from site %s to site %s", s.Node, s.From, s.To))
 
 	travel := s.Travel
 	if len(s.MustHold) > 0 {
-		travel += "; during the move you depend on: " + someOf(s.MustHold, a.all)
+		travel += "; these failures must not happen meanwhile: " + someOf(s.MustHold, a.all)
 	}
 	row(s.Blocked, "off", travel)
 
-	layout := s.LayoutText()
+	layout := "nodes per site: " + s.LayoutText()
 	if len(s.Exposed) > 0 {
-		layout += "; does not survive the failure of " + someOf(s.Exposed, a.all)
+		layout += "; the cluster would not survive these failures: " + someOf(s.Exposed, a.all)
 	}
 	row(len(s.Exposed) > 0, "arrived", layout)
 }

@@ -51,15 +51,15 @@ func (q question) Verdict() *planVerdict {
 	case answer == whatif.Good && v.Reserve == nil:
 		v.Mark, v.Title = view.Fine, "GOOD. "+subject+" has no weak point."
 	case answer == whatif.Good && v.Reserve.Mark == view.Unknown:
-		v.Mark, v.Title = v.Reserve.Mark, "GOOD for quorum. It is unknown whether all guests would run."
+		v.Mark, v.Title = v.Reserve.Mark, "GOOD for quorum. It is unknown whether all guests could restart after a failure."
 	case answer == whatif.Good:
-		v.Mark, v.Title = v.Reserve.Mark, "GOOD for quorum, but not for all guests."
+		v.Mark, v.Title = v.Reserve.Mark, "GOOD for quorum, but a failure could leave guests down."
 	case answer == whatif.Change:
 		v.Mark, v.Title = view.Warning, "NEEDS A CHANGE. "+isWeak+"."
 	case answer == whatif.Bad:
 		v.Mark, v.Title = view.Critical, "BAD. "+isWeak+", and no tested change helps."
 	default:
-		v.Mark, v.Title = view.Unknown, "UNKNOWN. "+subject+" cannot be judged."
+		v.Mark, v.Title = view.Unknown, "UNKNOWN. "+subject+" cannot be evaluated."
 	}
 
 	if v.Reserve != nil && v.Reserve.Name == q.Fail { // The page begins with it.

@@ -248,14 +248,14 @@ func (s *Status) observed(c *whatif.Cluster) (out []string) {
 	}
 	out = append(out, s.outside...)
 	if len(s.apart) > 0 {
-		out = append(out, "the cluster is split: "+names(s.apart)+format.Plural(len(s.apart), " runs", " run")+" apart, without quorum")
+		out = append(out, "the cluster is split: "+names(s.apart)+format.Plural(len(s.apart), " is", " are")+" in a separate partition without quorum")
 	}
 	if p.Expected > 0 {
 		out = append(out, fmt.Sprintf("Corosync expects %s, not the %d of its nodelist and device", format.Count(p.Expected, "vote"), configuredVotes(c.Conf)))
 	}
 
 	if len(p.NoDevice) > 0 && s.quorum.onlyVotes {
-		out = append(out, "the missing vote is taken for that of the QDevice; it may be that of a node")
+		out = append(out, "the missing vote is assumed to be that of the QDevice, but it may be that of a node")
 		p.NoDevice = nil
 	}
 	byReason := map[string][]uint32{}
@@ -275,7 +275,7 @@ func (s *Status) observed(c *whatif.Cluster) (out []string) {
 		out = append(out, fmt.Sprintf("link %d is down between %s and %s", down.Link, c.Name(down.Node), names(down.Peers)))
 	}
 	if s.quorum == nil && len(p.Absent) > 0 {
-		text := fmt.Sprintf("%s reaches %s on no link", c.Name(s.links[0].local), names(p.Absent))
+		text := fmt.Sprintf("%s cannot reach %s on any link", c.Name(s.links[0].local), names(p.Absent))
 		if !s.links[0].byLink {
 			text += ", unless the output is cut off: corosync-cfgtool -n leaves out such nodes"
 		}
@@ -349,14 +349,14 @@ func (s *Status) Amend(r *whatif.Report, c *whatif.Cluster) {
 	// The daemon knows its history, such as a wait for all nodes after a start. The model does not.
 	lost := s.quorum != nil && s.quorum.Known && !s.quorum.Quorate
 	if now := &r.Settings[0]; lost && now.Layout.Stopped == "" {
-		now.Layout.Stopped = "Corosync reports that, although the votes would be enough; with wait_for_all it waits for every node after a start"
+		now.Layout.Stopped = "Corosync reports no quorum, although the votes would be enough; with wait_for_all it waits for every node after a start"
 		now.Layout.SpareVotes, now.Layout.SpareNodes = 0, 0
 		now.Failures = nil
 
-		weak := whatif.WeakPoint{Limit: whatif.LimitVotes, Name: "present quorum", Text: "NO QUORUM at present: " + now.Layout.Stopped}
+		weak := whatif.WeakPoint{Limit: whatif.LimitVotes, Name: "present quorum", Text: "the cluster has no quorum now: " + now.Layout.Stopped}
 		now.Weak = []whatif.WeakPoint{weak}
 		if len(r.Settings) == 1 {
-			r.Answer, r.Text, r.Proposals = whatif.Bad, "1 weak point: "+weak.Name, nil
+			r.Answer, r.Text, r.Proposals = whatif.Bad, "the cluster has 1 weak point: "+whatif.WeakTitles([]string{weak.Name}), nil
 		}
 	}
 
@@ -380,7 +380,7 @@ func (s *Status) addFaults(r *whatif.Report, c *whatif.Cluster) {
 	if s.deviceFails() || len(s.present(c.Conf).NoDevice) > 0 && r.Last().Layout.Device != "" {
 		faults = append([]fault{{
 			name:   "quorum device",
-			text:   "the QDevice does not vote, so the cluster survives less than it was built for",
+			text:   "the QDevice does not vote, so the cluster tolerates fewer failures than it was designed for",
 			repair: "repair the QDevice: systemctl status corosync-qdevice and corosync-qdevice-tool -s on the nodes, systemctl status corosync-qnetd on its server",
 		}}, faults...)
 	}
@@ -399,7 +399,7 @@ func (s *Status) addFaults(r *whatif.Report, c *whatif.Cluster) {
 		for _, f := range faults {
 			last.Weak = append(last.Weak, whatif.WeakPoint{Limit: whatif.LimitVotes, Name: f.name, Text: f.text})
 		}
-		r.Answer, r.Text = whatif.Bad, format.Count(len(names), "weak point")+": "+format.Element(format.List(names))
+		r.Answer, r.Text = whatif.Bad, "the cluster has "+format.Count(len(names), "weak point")+": "+format.Element(whatif.WeakTitles(names))
 	}
 }
 
@@ -431,7 +431,7 @@ func (s *Status) limitToStatus(r *whatif.Report, c *whatif.Cluster) {
 	case r.Answer != whatif.Good:
 	case s.quorum == nil && s.ha.works():
 		r.Answer = whatif.Unknown
-		r.Text = "the cluster has quorum, and HA works; the status does not show its votes, and so not which failures it survives"
+		r.Text = "the cluster has quorum, and HA works; the status does not show the votes, so it is unknown which failures the cluster would survive"
 	case s.quorum == nil, s.quorum.expected() == 0:
 		r.Answer = whatif.Unknown
 		r.Text = "not enough data: the status shows no weak point, but it does not show how many votes the cluster needs"
@@ -439,11 +439,11 @@ func (s *Status) limitToStatus(r *whatif.Report, c *whatif.Cluster) {
 		r.Answer = whatif.Unknown
 		r.Text = "not enough data: one vote is missing, that of a node or that of a QDevice whose daemon does not run; name the corosync.conf"
 	case s.ofOneNode() && len(c.Nodes) == 1:
-		r.Text = "the cluster has one node, which has quorum by itself; nothing takes over if it fails"
+		r.Text = "the cluster has one node, which has quorum by itself; nothing will take over if it fails"
 	case linksKnown:
-		r.Text = "no single failure costs more than its own nodes"
+		r.Text = "a single failure would affect only the failed or isolated nodes"
 	default:
-		r.Text = "by the votes in the status, no single failure costs more than its own nodes; the links are unknown"
+		r.Text = "by the votes in the status, a single failure would affect only the failed or isolated nodes; the links are unknown"
 	}
 
 	if r.Answer == whatif.Good && len(c.Nodes) > 1 && c.Nodes[0].Site == "" {

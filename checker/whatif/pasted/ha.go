@@ -111,7 +111,7 @@ func (h *haStatus) addLine(line string) bool {
 		state := details[len(details)-1]
 		faulty := slices.Contains(faultyGuestStates, state)
 		if faulty {
-			h.fail("HA guest "+name, "read why: journalctl -u pve-ha-crm -u pve-ha-lrm", "HA has %s in the state %s", name, state)
+			h.fail("HA guest "+name, "find the reason with: journalctl -u pve-ha-crm -u pve-ha-lrm", "HA has %s in the state %s", name, state)
 		}
 		return faulty || slices.Contains(soundGuestStates, state)
 	}
@@ -197,7 +197,7 @@ func (h *haStatus) unclearLines() string {
 func (h *haStatus) observed() (out []string) {
 	switch {
 	case h.disarmed():
-		return append([]string{"ha-manager shows HA as disarmed: no node is fenced, and HA recovers no guest"}, h.faultTexts()...)
+		return append([]string{"ha-manager shows HA as disarmed: no node will be fenced, and HA will not recover any guest"}, h.faultTexts()...)
 	case len(h.active) > 0:
 		out = append(out, "ha-manager shows HA as active on "+format.List(h.active)+", which will be fenced without quorum")
 		if len(h.idle) > 0 {

@@ -35,7 +35,7 @@ func (c *soakContent) join() (whatif.Measured, error) {
 	}
 	if j.between > 0 {
 		j.Missing = append(j.Missing, fmt.Sprintf(
-			"the soak was interrupted for %s: that time counts as neither good nor bad, and times of day after it are too early",
+			"the soak was interrupted for %s: that time is left out, so the times of day shown for later events are too early",
 			format.Round(j.between)))
 	}
 	return j.Measured, nil

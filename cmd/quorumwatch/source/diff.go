@@ -16,9 +16,9 @@ func DiffChecks(earlier, later *SavedCheck, columns int) (diff *text.Writer, wor
 	d := checkDiff{Writer: text.Writer{Columns: columns}}
 	d.row("answer", earlier.answer.String(), later.answer.String())
 	d.row("measured", earlier.basis(), later.basis())
-	d.row("token", format.Time(earlier.token.Duration()), format.Time(later.token.Duration()))
-	d.row("worst gap", earlier.headroom(), later.headroom())
-	d.row("ring", format.Time(earlier.round.Duration()), format.Time(later.round.Duration()))
+	d.row("timeout", format.Time(earlier.token.Duration()), format.Time(later.token.Duration()))
+	d.row("max gap", earlier.headroom(), later.headroom())
+	d.row("rotation", format.Time(earlier.round.Duration()), format.Time(later.round.Duration()))
 	limitIsWorse := d.limits(earlier.Limits, later.Limits)
 	d.paths(earlier.Paths, later.Paths)
 
@@ -97,7 +97,7 @@ func pathFigures(p whatif.Path) string {
 	if p.Full != nil {
 		loss += " (full size: " + format.Percent(p.Full.Loss()) + ")"
 	}
-	return fmt.Sprintf("%s, round trip %s (99.9 %%: %s), worst gap %s",
+	return fmt.Sprintf("%s, latency %s (99.9 %%: %s), longest gap %s",
 		loss, format.Time(p.P50.Duration()), format.Time(p.P999.Duration()), format.Time(p.Gap.Duration()))
 }
 

@@ -101,7 +101,7 @@ func (l Loader) FromTrace(t *trace.Trace) (c whatif.Cluster, adopted *trace.Trac
 	case l.File != "":
 		c, err = l.fromFile(readConf, sites)
 	case len(t.Config) == 0:
-		err = input.WithHint(errors.New("the record contains no corosync.conf"), "use --corosync-config /etc/pve/corosync.conf")
+		err = input.WithHint(errors.New("the trace contains no corosync.conf"), "use --corosync-config /etc/pve/corosync.conf")
 	default:
 		c, err = l.fromText("corosync.conf", t.Config, sites)
 	}

@@ -20,7 +20,7 @@ func (p *Plan) placeForMove(c *whatif.Cluster) (err error) {
 		return nil
 	}
 
-	p.notes = append(p.notes, "no sites are known, so all nodes are assumed to start from one, named "+firstSite+"; --site names them")
+	p.notes = append(p.notes, "no sites are known, so all nodes are assumed to start at one site, named "+firstSite+"; --site names them")
 	*c, err = c.AtOneSite(firstSite)
 
 	return err

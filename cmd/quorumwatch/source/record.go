@@ -104,7 +104,7 @@ func JobLimits(ctx context.Context, agent *agentapi.Agent, r *checker.Report) (l
 
 	var facts migrate.Facts
 	if err := agent.GetJSON(ctx, "/api/v1/migration", agentapi.Slow, &facts); err != nil {
-		return nil, []string{"the backups and replications were not examined: " + err.Error()}
+		return nil, []string{"the backup and replication jobs were not checked: " + err.Error()}
 	}
 
 	return joblimit.Find(r, &facts)
@@ -124,7 +124,7 @@ func advisories(r *checker.Report) []checker.Finding {
 func (rec Record) addPast(ctx context.Context, in *whatif.Measured) {
 	var m month.Month
 	if err := rec.Agent.GetJSON(ctx, "/api/v1/month", agentapi.Slow, &m); err != nil {
-		in.Missing = append(in.Missing, "the days before the record were not examined: "+err.Error())
+		in.Missing = append(in.Missing, "the history of the last days was not checked: "+err.Error())
 		return
 	}
 
