@@ -91,7 +91,7 @@ func fileRemedies() map[string][]remedy {
 	slowPair := example{conf: conf{nodes: 2, links: 2, totem: "token: 30000;consensus: 36000", quorum: "two_node: 1"}}
 
 	return map[string][]remedy{
-		"single-link":       {{words: "add a link", apply: func(x *example) { x.conf.links = 2 }}},
+		"single-link":       {{words: "add a second link", apply: func(x *example) { x.conf.links = 2 }}},
 		"links-one-network": {{words: "its own network", apply: ownNetworks}},
 		"no-link-0":         {{words: "from 0", apply: func(x *example) { x.conf.first = 0 }, promise: tokenAtLeast(3650 * time.Millisecond)}},
 		"link-mode-rr":      {{words: "link_mode to passive", apply: setTotem("link_mode: passive")}},

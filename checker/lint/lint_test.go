@@ -99,22 +99,22 @@ func examples() map[string]struct {
 		"fence-budget":       {bad: example{conf{nodes: 32}, Input{Proxmox: true}}, good: example{conf{nodes: 32, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "51.5 s; with Proxmox VE's HA, which allows 50 s"},
 		"token-coefficient":  {bad: example{conf{nodes: 9}, Input{Proxmox: true}}, good: example{conf{nodes: 9, totem: "token_coefficient: 125"}, Input{Proxmox: true}}, title: "9 nodes"},
 		"token-short":        {bad: example{conf{nodes: 3, totem: "token: 1000;token_coefficient: 0"}, Input{}}, good: example{three, Input{}}, title: "1.00 s"},
-		"failover-late":      {bad: example{conf{nodes: 3, links: 2, totem: "interface {;linknumber: 0;knet_ping_timeout: 3000;knet_ping_interval: 1000;}"}, Input{}}, good: example{three, Input{}}, title: "when link 0 dies"},
+		"failover-late":      {bad: example{conf{nodes: 3, links: 2, totem: "interface {;linknumber: 0;knet_ping_timeout: 3000;knet_ping_interval: 1000;}"}, Input{}}, good: example{three, Input{}}, title: "failover from link 0"},
 		"withdrawn-settings": {bad: example{conf{nodes: 3, totem: "interface {;linknumber: 0;knet_ping_interval: 200;}"}, Input{Proxmox: true}}, good: example{three, Input{Proxmox: true}}, title: "one lossy link can get nodes fenced"},
 		"netmtu-small":       {bad: example{conf{nodes: 3, totem: "netmtu: 1400"}, Input{Proxmox: true}}, good: example{conf{nodes: 3, totem: "netmtu: 9000"}, Input{Proxmox: true}}, title: "with netmtu 1400"},
 		"knet-timers-stale":  {bad: example{conf{nodes: 3}, Input{Status: runtimeWith(5325 * time.Millisecond)}}, good: example{conf{nodes: 3}, Input{Status: runtimeWith(1825 * time.Millisecond)}}, title: "knet waits 5.33 s"},
 		"proxmox-version":    {bad: example{three, Input{ClusterPackage: "9.1.9"}}, good: example{three, Input{ClusterPackage: "9.1.10"}}, title: "can hang"},
 		"corosync-version":   {bad: example{three, Input{Status: corosync.Status{Software: "3.1.5"}}}, good: example{three, Input{Status: corosync.Status{Software: "3.1.11"}}}, title: "issue 660"},
 		"even-split":         {bad: example{conf{nodes: 4}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "two halves of 2"},
-		"site-decides":       {bad: example{conf{nodes: 5}, Input{Sites: sites(3, 5)}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{Sites: sites(2, 4)}}, title: "without site a, 2 of"},
+		"site-decides":       {bad: example{conf{nodes: 5}, Input{Sites: sites(3, 5)}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{Sites: sites(2, 4)}}, title: "if site a fails, only 2 of"},
 		"two-nodes":          {bad: example{conf{nodes: 2}, Input{}}, good: example{conf{nodes: 2, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "no third vote"},
-		"two-node-cut":       {bad: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{Proxmox: true}}, good: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{}}, title: "both nodes keep quorum"},
+		"two-node-cut":       {bad: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{Proxmox: true}}, good: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{}}, title: "both nodes will keep quorum"},
 		"start-apart":        {bad: example{conf{nodes: 2, quorum: "two_node: 1;wait_for_all: 0"}, Input{}}, good: example{conf{nodes: 2, quorum: "two_node: 1"}, Input{}}, title: "n1 and n2 each become quorate when they start alone: two_node without"},
 		"route-elsewhere": {
 			bad:  example{three, Input{Interfaces: []nic.Interface{on(0, "vmbr0", "10.0.0.1/24")}, Routes: []Route{{0, 2, route.Route{Interface: "tailscale0", Tunnel: "tuntap"}}, {0, 3, route.Route{Interface: "vmbr0"}}}}},
 			good: example{three, Input{Interfaces: []nic.Interface{on(0, "dummy0", "10.0.0.1/32")}, Routes: []Route{{0, 2, route.Route{Interface: "eno1"}}}}}, title: "packets to n2 on link 0 leave through tailscale0 (tunnel: tuntap), not through vmbr0",
 		},
-		"qdevice-odd":           {bad: example{conf{nodes: 3, quorum: qdevice("10.9.9.9", "lms", 0)}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "2 votes and 3 nodes: if the device fails, no nodes"},
+		"qdevice-odd":           {bad: example{conf{nodes: 3, quorum: qdevice("10.9.9.9", "lms", 0)}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "2 votes in a cluster of 3 nodes: if it fails, the cluster can lose no nodes"},
 		"qdevice-inside":        {bad: example{conf{nodes: 4, quorum: qdevice("10.0.0.2", "ffsplit", 1)}, Input{}}, good: example{conf{nodes: 4, quorum: qdevice("10.9.9.9", "ffsplit", 1)}, Input{}}, title: "is node n2"},
 		"votes-uneven":          {bad: example{conf{nodes: 3, votes: map[int]int{1: 2}}, Input{}}, good: example{three, Input{}}, title: "between 1 and 2"},
 		"links-one-port":        {bad: example{three, Input{Interfaces: []nic.Interface{iface(0, "vmbr0.10", port("eno1")), iface(1, "vmbr0.20", port("eno1"))}}}, good: example{three, Input{Interfaces: []nic.Interface{iface(0, "vmbr0", port("eno1")), iface(1, "vmbr1", port("eno2"))}}}, title: "use eno1"},
@@ -137,7 +137,7 @@ func examples() map[string]struct {
 		},
 		"bond-alone":     {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Alone: true, Ports: 2})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Ports: 2})}, title: "it uses one of its 2 ports"},
 		"bond-port-down": {bad: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Ports: 2, Down: []string{"eno2"}})}, good: example{three, bonded(nic.Bond{Name: "bond0", Mode: "802.3ad", Ports: 2})}, title: "lost eno2: 1 of 2 ports"},
-		"mtu-differs":    {bad: example{three, knet(8885, 1397)}, good: example{three, knet(8885, 8885)}, title: "knet's MTU to n3 is only 1397 bytes, to others 8885"},
+		"mtu-differs":    {bad: example{three, knet(8885, 1397)}, good: example{three, knet(8885, 8885)}, title: "knet's MTU to n3 is only 1397 bytes, but 8885 bytes to other nodes"},
 		"mtu-path":       {bad: example{three, onMTU(9000, knet(1397, 1397))}, good: example{three, onMTU(1500, knet(1397, 1397))}, title: "knet's MTU to n2 and n3 is 1397 bytes, but eno1 has an MTU of 9000"},
 		"qdevice-near": {
 			bad:  example{conf{nodes: 4, network: "10.%d.%d.1", quorum: qdevice("10.0.2.9", "ffsplit", 1)}, Input{Sites: sites(2, 4)}},
@@ -265,13 +265,13 @@ func page() string {
 // head is the beginning of the page.
 const head = `# Lint
 
-` + "`lint`" + ` says whether Corosync 3 starts with a file, which mistakes it ignores, and which settings are risky. It proposes corrections as a diff, and runs on any machine.
+` + "`lint`" + ` checks whether Corosync 3 starts with a file, which mistakes Corosync ignores, and which settings are risky. It proposes corrections as a diff, and runs on any machine.
 
     quorumwatch lint new.conf && mv new.conf /etc/pve/corosync.conf
 
 Without an argument it checks this machine's corosync.conf, and ` + "`-`" + ` is standard input. With one file from each node it also shows their differences. On a node it also checks the interfaces and routes of the links.
 
-` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and [` + "`absent`" + `](../checker/whatif/DESIGN.md#json).
+` + "`--json`" + ` prints ` + "`schema`" + `, ` + "`answer`" + `, ` + "`files`" + ` and ` + "`differences`" + `. Each file has ` + "`name`" + `, ` + "`answer`" + `, ` + "`text`" + `, [` + "`findings`" + `](report-schema.md#finding), ` + "`cure`" + `, the proposed correction, and [` + "`absent`" + `](whatif.md#json).
 A serious finding has the severity ` + "`warning`" + `, or ` + "`critical`" + ` if Corosync does not start, and sets [the exit status](commands.md#exit-statuses).
 
 Mistakes in the file have the code [config-warning](findings.md#config-warning). ` + "`lint`" + ` shows the 200 worst.
@@ -282,16 +282,16 @@ Mistakes in the file have the code [config-warning](findings.md#config-warning).
 | a key that is set twice | the values differ, and Corosync 3 uses the key for more than logging |
 | a key of an older Corosync | never |
 
-The FIX corrects a line if its meaning is certain: it moves a comment to a line of its own, removes quotes, and corrects the spelling of a key or a value.
-A line that it cannot read stays, and you correct it by hand. It removes a key only if the default is the cure, as for a token that is too long. If it switches encryption on, a CAUTION (` + "`cure.caution`" + `) says what a running cluster needs first.
+The proposed FIX corrects a line only if its intended meaning is certain: it moves a comment to a line of its own, removes quotes, and corrects the spelling of a key or a value.
+It leaves a line that it cannot interpret for you to correct by hand. It removes a key only if the default solves the problem, as with a token timeout that is too long. If it switches encryption on, a CAUTION (` + "`cure.caution`" + `) says what a running cluster needs first.
 
 A default build of Corosync 3.2 refuses udp, udpu and a file that switches encryption off, and it encrypts by default. Proxmox VE's build behaves like 3.1. The answer names that difference, and does not count it as serious.
 
 If a file is written for Corosync 2, the answer says so. If Corosync 3 refuses that file, there is no correction, because it would stop the running cluster.
-The advice speaks of Proxmox VE's HA on a node of Proxmox VE, or if the file has the keys that Proxmox VE writes.
+The advice takes Proxmox VE's HA into account on a node of Proxmox VE, or if the file has the keys that Proxmox VE writes.
 
-The agent reports the following weak points with the same codes.
-T is the [effective token timeout](guide/quorum.md#the-token).
+The following sections describe each rule. The agent reports the same weak points with the same codes.
+"Token timeout" always means the [effective token timeout](guide/quorum.md#the-token).
 `
 
 // blind lists weak points that a node cannot detect.
@@ -303,7 +303,7 @@ A node cannot detect every weak point. Check these manually, once and after chan
 - **Switches.** Two network cards may be connected to the same switch, or two switches to the same power supply. Unplug one cable at a time, and check both links.
 - **The other end of a bond.** The node cannot see the switch's LACP rate, its hashing, or a port that is up but passes no traffic. The only sign is
   [path-loss](findings.md#path-loss) to some nodes and not to others.
-- **Failover.** A bond, a router or a provider's line may need longer to fail over than the token timeout. Test it with HA disarmed, and check the worst gap.
+- **Failover.** A bond, a router or a provider's connection may need longer to fail over than the token timeout. Test it with HA disarmed, and check the longest gap.
 - **Boot order.** Corosync may start before the network is ready. Restart a node, and check that it joins by itself.
 - **Monitoring.** A monitoring system, mail server or DNS server that runs as a guest of this cluster fails together with it.
 - **The server of the QDevice.** Check where it runs, and which path each site uses to reach it.

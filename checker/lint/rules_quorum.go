@@ -137,7 +137,7 @@ var quorumRules = []Rule{
 		edits: true,
 		check: func(c *check) {
 			if q, nodes := c.quorum, c.quorum.Nodes(); len(nodes)%2 == 1 && q.DeviceVotes() > 1 {
-				c.add(true, "quorum.device", nil, "the QDevice has %d votes in a cluster of %d nodes: if it fails, the cluster will tolerate the failure of %s",
+				c.add(true, "quorum.device", nil, "the QDevice has %d votes in a cluster of %d nodes: if it fails, the cluster can lose %s without losing quorum",
 					q.DeviceVotes(), len(nodes), format.Count(q.Spare(votequorum.History{}, nodes, false).Nodes, "node"))
 			}
 		},

@@ -135,8 +135,8 @@ func TestDisagreements(t *testing.T) {
 		{"not in the nodelist", func(in *topology.Input) {
 			in.Status, in.Hostname, in.Local = corosync.Status{}, "elsewhere", []netip.Addr{netip.MustParseAddr("192.0.2.1")}
 		}, topology.LocalUnknown, "this host (elsewhere)"},
-		{"an edited file", func(in *topology.Input) { in.Digest, in.Proxmox.Conf.Digest = "aa", "bb" }, topology.ProxmoxConfig, "different contents under one config_version, 7"},
-		{"a newer file in pmxcfs", func(in *topology.Input) { in.Proxmox.Conf.Version = 8 }, topology.ProxmoxConfig, "config_version 8, the file that Corosync reads here 7"},
+		{"an edited file", func(in *topology.Input) { in.Digest, in.Proxmox.Conf.Digest = "aa", "bb" }, topology.ProxmoxConfig, "different contents but the same config_version, 7"},
+		{"a newer file in pmxcfs", func(in *topology.Input) { in.Proxmox.Conf.Version = 8 }, topology.ProxmoxConfig, "config_version 8, but the file that Corosync reads on this node has 7"},
 		{"another name in Proxmox", func(in *topology.Input) { in.Proxmox.Nodes[2].Name = "b9" }, topology.ProxmoxNodes, "node 4 is b9 in Proxmox VE and b1 in the nodelist"},
 		{"a node too many in Proxmox", func(in *topology.Input) {
 			in.Proxmox.Nodes = append(in.Proxmox.Nodes, proxmox.Node{Name: "old"})
@@ -153,17 +153,17 @@ func TestDisagreements(t *testing.T) {
 		{"drift", func(in *topology.Input) {
 			in.Status.Runtime.Drift = []corosync.Problem{{Key: "totem.interface.0.knet_ping_timeout", Reason: "runs with 5325, the file gives 1562"}}
 		}, topology.RuntimeDrift, "5325"},
-		{"a daemon's config_version", func(in *topology.Input) { in.Status.Members[1].ConfigVersion = 6 }, topology.ConfigVersion, "a2 has config_version 6, the file here 7"},
+		{"a daemon's config_version", func(in *topology.Input) { in.Status.Members[1].ConfigVersion = 6 }, topology.ConfigVersion, "a2 has config_version 6, but the file on this node has 7"},
 		{"a peer has missed the reload", func(in *topology.Input) {
 			in.Status.Members[1].ConfigVersion, in.Views = 6, []mesh.PeerStatus{{Node: 2, ConfigVersion: 7}}
 		}, topology.RuntimeDrift, "a2 has missed the reload: its Corosync runs config_version 6, and its file has 7"},
 		{"this node has missed the reload", func(in *topology.Input) { in.Status.Members[0].ConfigVersion = 6 }, topology.RuntimeDrift, "a1 has missed the reload"},
 		{"this node lacks a new netmtu", func(in *topology.Input) {
 			in.Status.Runtime.Drift = []corosync.Problem{{Key: corosync.KeyNetMTU}}
-		}, topology.RuntimeDrift, "a1 runs with another netmtu than corosync.conf has, until its Corosync restarts"},
+		}, topology.RuntimeDrift, "a1 runs with a different netmtu than corosync.conf has, until its Corosync restarts"},
 		{"a peer lacks it", func(in *topology.Input) {
 			in.Views = []mesh.PeerStatus{{Node: 4, ConfigVersion: 7, NeedsRestart: true}}
-		}, topology.RuntimeDrift, "b1 runs with another netmtu"},
+		}, topology.RuntimeDrift, "b1 runs with a different netmtu"},
 		{"a peer's file", func(in *topology.Input) { in.Views = []mesh.PeerStatus{{Node: 4, ConfigVersion: 8}} }, topology.ConfigVersion, "b1 has config_version 8"},
 		{"a peer's token", func(in *topology.Input) {
 			in.Views = []mesh.PeerStatus{{Node: 4, Corosync: true, Token: time.Second, ConfigVersion: 7}}

@@ -157,7 +157,7 @@ func TestFenceBudget(t *testing.T) {
 func TestLinkDeathIsKept(t *testing.T) {
 	w := world{sites: []int{2, 1}, links: 2, totem: oldToken, length: 10 * time.Minute, loss: []float64{0.4, 0}}
 	r := w.advise(t)
-	if r.Tried[0].Name != "link 1 preferred" {
+	if r.Tried[0].Name != "make link 1 the preferred link" {
 		t.Errorf("%v", r)
 	}
 	c, err := ReadCluster("c", w.conf(), nil, "1.25")

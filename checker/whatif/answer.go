@@ -68,7 +68,7 @@ func (r *Report) decide(in *Input) ground {
 func (r *Report) addObstacle(answer Answer, text, next string) {
 	switch r.Answer {
 	case Good:
-		r.Reasons = append(r.Reasons, "apart from that, "+r.Text)
+		r.Reasons = append(r.Reasons, "otherwise, "+r.Text)
 		r.Answer, r.Text = answer, text
 	case Unknown:
 		r.Reasons = append(r.Reasons, r.Text)

@@ -43,7 +43,7 @@ func TestPoolsInTheStanding(t *testing.T) {
 	}
 
 	p, err = Stand(withPool(pool, "a1", "a2", "store1"), nil)
-	if want := "Ceph's data is not examined: it has OSDs on store1, which is no node"; err != nil || p.Unexamined != want {
+	if want := "Ceph's pools were not checked: it has OSDs on store1, which is not a node of this cluster"; err != nil || p.Unexamined != want {
 		t.Errorf("got %q, %v; want %q", p.Unexamined, err, want)
 	}
 }

@@ -21,8 +21,8 @@ func TestPlaceMonitors(t *testing.T) {
 		"[global]\nmon_host = 10.1.0.1 10.0.0.2":            "monitors on n1 and n2",
 		"[global]\nmon_host = n1 n2 10.9.0.1":               "monitors on n1, n2 and the QDevice's server",
 		"[global]\nmon_host = n1 n2 10.9.0.2":               "monitors on n1, n2 and 10.9.0.2 (assumed to be at a separate site)",
-		"[global]\nmon_host = n1 n2 10.8.0.1 10.8.0.2 10.8": "Ceph's quorum is not examined: no node is known for monitors 10.8.0.1, 10.8.0.2 and 10.8",
-		"[global]\nmon_host = n1 10.8.0.2":                  "Ceph's quorum is not examined: no node is known for monitor 10.8.0.2",
+		"[global]\nmon_host = n1 n2 10.8.0.1 10.8.0.2 10.8": "Ceph's quorum was not checked, because no node is known for monitors 10.8.0.1, 10.8.0.2 and 10.8",
+		"[global]\nmon_host = n1 10.8.0.2":                  "Ceph's quorum was not checked, because no node is known for monitor 10.8.0.2",
 	} {
 		if got := PlaceMonitors(proxmox.ParseCephMonitors(conf), hosts, "10.9.0.1").String(); got != want {
 			t.Errorf("%q: got %q, want %q", conf, got, want)
@@ -56,7 +56,7 @@ func TestCephInTheStanding(t *testing.T) {
 		worse   bool
 		text    string
 	}{
-		{"the site with two of three", three, Present{}, "site a", CephLost, false, "but Ceph loses its quorum (1 of 3 monitors, 2 needed)"},
+		{"the site with two of three", three, Present{}, "site a", CephLost, false, "but that leaves Ceph without quorum (1 of 3 monitors, 2 needed)"},
 		{"the site with one of three", three, Present{}, "site b", CephKept, false, ""},
 		{"a second of three", three, Present{Absent: []uint32{3}}, "node a1", CephLost, true, ""},
 		{"a link that Ceph does not use", three, Present{}, "link 0", CephKept, false, ""},
@@ -64,8 +64,8 @@ func TestCephInTheStanding(t *testing.T) {
 		{"a site without it", noTieBreaker, Present{}, "site a", CephLost, true, "(2 of 5 monitors, 3 needed)"},
 		{"the device with the tie breaker", withDevice, Present{}, "the quorum device", CephKept, false, ""},
 		{"the site near both", withDevice, Present{DeviceNear: "a"}, "site a", CephUndecided, false, "seems to be at this site"},
-		{"the link that Ceph uses", onLink, Present{}, "link 0", CephLost, false, "Ceph loses its quorum (2 of 5"},
-		{"the line that Ceph uses", onLink, Present{}, "link 0 between a and b", CephUndecided, false, "its tie breaker decides"},
+		{"the link that Ceph uses", onLink, Present{}, "link 0", CephLost, false, "leaves Ceph without quorum (2 of 5"},
+		{"the line that Ceph uses", onLink, Present{}, "link 0 between a and b", CephUndecided, false, "its tie breaker chooses"},
 		{"the other link", onLink, Present{}, "link 1", CephKept, false, ""},
 		{"monitors at unknown places", Ceph{Monitors: three.Monitors, Unplaced: []string{"x"}}, Present{}, "site a", "", false, ""},
 	} {

@@ -173,8 +173,8 @@ func (c *check) stepsWithoutCure() []NextStep {
 
 	return []NextStep{
 		{Text: repair},
-		{Text: "if you cannot, run one cluster per site with replication or backups between them, " +
-			"or keep only a QDevice at the other site, because the token does not travel to a QDevice"},
+		{Text: "if you cannot, run one cluster per site with replication or backups, " +
+			"or keep only a QDevice at the other site, where the token does not go"},
 	}
 }
 

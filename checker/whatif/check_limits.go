@@ -148,7 +148,7 @@ func (c *check) oneWay() Limit {
 		share := float64(more) / float64(max(s.Sent, 1))
 		if more >= 5 && more >= 5*(less+uint64(s.Burst)) && share > max(worst, 0.0005) {
 			worst, l.Status = share, Warn
-			l.Text = fmt.Sprintf("link %d lost %s of the %s from %s to %s, but only %s in the opposite direction",
+			l.Text = fmt.Sprintf("link %d lost %s of the %s from %s to %s, compared with %s in the opposite direction",
 				s.path.Link, format.Percent(share), s.name, from, to, format.Count(int(less), "probe"))
 			l.Cure = "find out what differs between the two directions; check the routes, rate limits and each member of a bond"
 		}

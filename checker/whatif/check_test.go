@@ -125,11 +125,11 @@ func TestBothSizes(t *testing.T) {
 		first, text   string
 	}{
 		"as small ones":  {0, 0, Unknown, "", "none of 60000 probes"},
-		"a tenth":        {many, many / 2, Bad, LimitLoss, "1000 of 10000 full-size probes lost on link 0 to b1"},
-		"one direction":  {many, many, Bad, LimitOneWay, "10 % of the full-size probes from here to b1 are lost"},
+		"a tenth":        {many, many / 2, Bad, LimitLoss, "1000 of 10000 full-size probes were lost on link 0 to b1"},
+		"one direction":  {many, many, Bad, LimitOneWay, "lost 10 % of the full-size probes from this host to b1, compared with no probes"},
 		"two in a 1000":  {few, few / 2, Unknown, "", "20 of 10000 full-size probes"},
-		"nearly all":     {9990, 9990, Change, LimitMTU, "packets of 1500 bytes are lost (9990 of 10000)"},
-		"all, of a hole": {10_000, 0, Change, LimitMTU, "packets of 1500 bytes are lost (10000 of 10000)"},
+		"nearly all":     {9990, 9990, Change, LimitMTU, "drops packets of 1500 bytes (9990 of 10000)"},
+		"all, of a hole": {10_000, 0, Change, LimitMTU, "drops packets of 1500 bytes (10000 of 10000)"},
 	} {
 		w := measuredWorld{here: 2, away: 2, device: true, links: 1, totem: coefficient, ha: "armed", interval: time.Millisecond}
 		in := w.input(t, 1)
@@ -145,7 +145,7 @@ func TestBothSizes(t *testing.T) {
 			t.Fatal(err)
 		}
 		report := jsonOf(t, v)
-		if v.Answer != c.answer || v.Check.First != c.first && c.first != "" || !strings.Contains(report, c.text) || strings.Contains(report, "small ones much less often") != (c.first == LimitLoss || c.first == LimitOneWay || c.lost == few) {
+		if v.Answer != c.answer || v.Check.First != c.first && c.first != "" || !strings.Contains(report, c.text) || strings.Contains(report, "small probes were lost much less often") != (c.first == LimitLoss || c.first == LimitOneWay || c.lost == few) {
 			t.Errorf("%s: %s, first %q: %+v", name, v.Answer, v.Check.First, v.Check.Limits[:4])
 		}
 	}

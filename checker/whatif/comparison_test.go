@@ -17,9 +17,9 @@ func TestComparison(t *testing.T) {
 		{[]WeakPoint{both}, []WeakPoint{both}, "neither adds nor fixes a weak point"},
 		{[]WeakPoint{both}, []WeakPoint{one}, "fixes a weak point: site b"},
 		{[]WeakPoint{one}, []WeakPoint{both}, "adds a weak point: any site"},
-		{[]WeakPoint{both}, []WeakPoint{freeze(50)}, "adds a weak point: long freeze; it fixes a weak point: any site"},
-		{[]WeakPoint{freeze(50)}, []WeakPoint{freeze(70)}, "worsens: long freeze"},
-		{[]WeakPoint{one}, []WeakPoint{sites("site a", SplitBrain, "site a")}, "worsens: site a"},
+		{[]WeakPoint{both}, []WeakPoint{freeze(50)}, "adds a weak point: a long stall after a failure; it fixes a weak point: any site"},
+		{[]WeakPoint{freeze(50)}, []WeakPoint{freeze(70)}, "worsens a weak point: a long stall after a failure"},
+		{[]WeakPoint{one}, []WeakPoint{sites("site a", SplitBrain, "site a")}, "worsens a weak point: site a"},
 	} {
 		r := Report{Settings: []Setting{{Weak: c.before}, {Weak: c.after}}}
 		if got := r.Comparison(); got != "the change "+c.want {

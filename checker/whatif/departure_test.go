@@ -22,7 +22,7 @@ func TestDeparture(t *testing.T) {
 	}{
 		{name: "no option", site: "a:5", down: "a5 a4", expected: 5, needed: 3},
 		{name: "two of five", site: "a:5", set: lastMan, down: "a5 a4", expected: 3, needed: 2, survives: "a1 a2 a3"},
-		{name: "three of five", site: "a:5", set: lastMan, down: "a5 a4 a3", expected: 2, needed: 2, note: "at once, there would be NO QUORUM"},
+		{name: "three of five", site: "a:5", set: lastMan, down: "a5 a4 a3", expected: 2, needed: 2, note: "at the same time, there would be no quorum"},
 		{name: "never one", site: "a:3", set: lastMan, down: "a3 a2", expected: 2, needed: 2},
 		{name: "one node twice", site: "a:5", set: lastMan, down: "a5 5", expected: 4, needed: 3, survives: "a1 a2 a3 a4"},
 		{name: "the lowest of the rest", site: "a:4", set: tie, down: "a1", expected: 4, needed: 3, survives: "a3 a4"},
@@ -55,7 +55,7 @@ func TestDeparture(t *testing.T) {
 		if l := s.Layout; l.Expected != c.expected || l.Needed != c.needed || strings.Join(survives, " ") != c.survives {
 			t.Errorf("%s: %d votes, %d needed; %q may fail", c.name, l.Expected, l.Needed, survives)
 		}
-		if notes := strings.Join(s.Notes, "\n"); !strings.Contains(notes, c.note) || strings.Contains(notes, "Had they") != (c.note != "") {
+		if notes := strings.Join(s.Notes, "\n"); !strings.Contains(notes, c.note) || strings.Contains(notes, "If they had") != (c.note != "") {
 			t.Errorf("%s: %s", c.name, notes)
 		}
 	}

@@ -29,16 +29,16 @@ func TestDeviceFailsWithItsHost(t *testing.T) {
 		want    proxmox.Tri
 		text    string
 	}{
-		{"a1 a2 b1 b2", 1, proxmox.Yes, "site a", proxmox.No, "no node keeps quorum (2 of 5 votes, 3 needed); the QDevice fails with a1"},
-		{"a1 a2 b1 b2", 1, proxmox.Yes, "site b", proxmox.Yes, "through the QDevice"},
+		{"a1 a2 b1 b2", 1, proxmox.Yes, "site a", proxmox.No, "no node will keep quorum (2 of 5 votes, 3 needed); the QDevice will fail together with a1"},
+		{"a1 a2 b1 b2", 1, proxmox.Yes, "site b", proxmox.Yes, "including the QDevice"},
 		{"a1 a2 b1 b2", 1, proxmox.Yes, "node a1", proxmox.Yes, "with 3 of 5 votes"},
-		{"a1 a2", 2, proxmox.Yes, "node a2", proxmox.No, "the QDevice fails with a2"},
-		{"a1 a2", 2, proxmox.Yes, "node a1", proxmox.Yes, "through the QDevice"},
+		{"a1 a2", 2, proxmox.Yes, "node a2", proxmox.No, "the QDevice will fail together with a2"},
+		{"a1 a2", 2, proxmox.Yes, "node a1", proxmox.Yes, "including the QDevice"},
 
 		// The device chooses a1. Then a2 is fenced, and takes the device along.
-		{"a1 a2", 2, proxmox.Yes, "link 0", proxmox.No, "no node keeps quorum"},
-		{"a1 a2", 2, proxmox.No, "link 0", proxmox.No, "a1 keeps quorum"},
-		{"a1 a2", 1, proxmox.Yes, "link 0", proxmox.No, "a1 keeps quorum"},
+		{"a1 a2", 2, proxmox.Yes, "link 0", proxmox.No, "no node will keep quorum"},
+		{"a1 a2", 2, proxmox.No, "link 0", proxmox.No, "a1 will keep quorum"},
+		{"a1 a2", 1, proxmox.Yes, "link 0", proxmox.No, "a1 will keep quorum"},
 	} {
 		c := clusterOf(test.nodes, 1, "ffsplit")
 		c.Present = &Present{DeviceNode: test.host}
@@ -92,7 +92,7 @@ func TestPlanWithDeviceHost(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	onHost := func(w WeakPoint) bool { return strings.Contains(w.Text, "the QDevice fails with a1") }
+	onHost := func(w WeakPoint) bool { return strings.Contains(w.Text, "the QDevice will fail together with a1") }
 	if before, after := r.Settings[0].Weak, r.Last().Weak; !slices.ContainsFunc(before, onHost) || slices.ContainsFunc(after, onHost) {
 		t.Errorf("the weak points are %+v, and afterwards %+v", before, after)
 	}

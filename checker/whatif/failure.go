@@ -243,7 +243,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	}
 	spare, losers := ", and can then tolerate the failure of "+format.Count(f.Spare, "more node"), ""
 	if f.Spare == 0 {
-		spare = ", but cannot tolerate another node failure"
+		spare = ", with no tolerance for another node failure"
 	}
 	resets := func(name string) bool { return armed == nil || slices.Contains(armed, name) }
 	if reset := slices.DeleteFunc(slices.Clone(f.Lose), func(name string) bool { return !resets(name) }); len(reset) > 0 {

@@ -59,7 +59,7 @@ func TestAdviceOverAPartition(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Answer != Bad || r.Text != "a network partition of 15.0 s: fir cut off from oak, elm" || len(r.Record.Outages()) != 1 {
+	if r.Answer != Bad || r.Text != "the network was partitioned for 15.0 s: fir cut off from oak, elm" || len(r.Record.Outages()) != 1 {
 		t.Errorf("%s: %s; %+v", r.Answer, r.Text, r.Record.Outages())
 	}
 	if !strings.Contains(strings.Join(r.Next, " "), "add a second link") {
@@ -92,16 +92,16 @@ func TestAddedNodesAreFenced(t *testing.T) {
 		observed bool
 		want     string
 	}{
-		{[]string{"a1", "a2"}, true, "is fenced"},
-		{[]string{}, true, "keeps running"},
-		{[]string{"a1", "a2"}, false, "keeps running"}, // --ha has named the nodes.
+		{[]string{"a1", "a2"}, true, "will be fenced"},
+		{[]string{}, true, "will keep running"},
+		{[]string{"a1", "a2"}, false, "will keep running"}, // --ha has named the nodes.
 	} {
 		r, err := Judge(Input{Cluster: c, Failures: true, Runs: 1, Armed: test.armed, ArmsNewNodes: test.observed, Changes: []Changes{{Add: []string{"a4"}}}})
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		for name, want := range map[string]string{"node a4 cut off": test.want, "node a3 cut off": "keeps running"} {
+		for name, want := range map[string]string{"node a4 cut off": test.want, "node a3 cut off": "will keep running"} {
 			failures := r.Last().Failures
 			if f := failures[slices.IndexFunc(failures, func(f Failure) bool { return f.Name == name })]; !strings.Contains(f.Text, want) {
 				t.Errorf("%+v: %s: %s", test, name, f.Text)

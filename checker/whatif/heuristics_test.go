@@ -34,10 +34,10 @@ func TestHeuristicsChooseTheWinner(t *testing.T) {
 		}
 
 		line := p.Next[i]
-		if !strings.Contains(line.Now.Text, "site "+test.winner+" keeps quorum") {
+		if !strings.Contains(line.Now.Text, "site "+test.winner+" will keep quorum") {
 			t.Errorf("%+v: now %s", test, line.Now.Text)
 		}
-		if !strings.Contains(line.Healthy.Text, "site a keeps quorum") {
+		if !strings.Contains(line.Healthy.Text, "site a will keep quorum") {
 			t.Errorf("%+v: in the healthy cluster %s", test, line.Healthy.Text)
 		}
 		if named := strings.Contains(strings.Join(p.Faults, ";"), "heuristics"); named != (test.failing != nil) {

@@ -30,7 +30,7 @@ func (l latency) excess(nodes int) string {
 	text := fmt.Sprintf("link %d has a latency of %s between %s and %s, and Proxmox VE requires less than %d ms",
 		l.link, format.Round(l.rtt), l.from, l.to, proxmox.SupportedRTT.Milliseconds())
 	if l.rtt >= proxmox.UnstableRTT && nodes > proxmox.SmallCluster {
-		text += fmt.Sprintf("; according to Proxmox, a cluster of more than three nodes is unlikely to be stable above %d ms", proxmox.UnstableRTT.Milliseconds())
+		text += fmt.Sprintf("; above %d ms, more than three nodes are unlikely to be stable", proxmox.UnstableRTT.Milliseconds())
 	}
 
 	return text

@@ -180,7 +180,7 @@ func (l *layout) notes() []string {
 	}
 	if d.Algorithm == votequorum.LMS {
 		with, without := l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), true), l.quorum.Spare(votequorum.History{}, l.quorum.Nodes(), false)
-		add("pvecm sets up a QDevice with lms only when forced. If the QDevice fails, the cluster will tolerate the failure of %s instead of %d",
+		add("pvecm sets up a QDevice with lms only when forced. If the QDevice fails, the cluster can lose %s instead of %d",
 			format.Count(without.Nodes, "node"), with.Nodes)
 	}
 	if uneven := slices.ContainsFunc(l.Nodes, func(n model.Node) bool { return l.quorum.NodeVotes[n.ID] != 1 }); d.Algorithm == votequorum.LMS && (uneven || l.quorum.ExpectedVotes > 0) {

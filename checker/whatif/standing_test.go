@@ -58,17 +58,17 @@ func TestStand(t *testing.T) {
 		{
 			name: "healthy", cluster: clusterOf("a1 a2 b1 b2", 2, "ffsplit"),
 			want: map[string]string{
-				"site a":            "yes false the others keep quorum with 3 of 5 votes, through the QDevice",
-				"link 1":            "yes false all nodes keep quorum with 5 of 5 votes",
-				"the quorum device": "yes false all nodes keep quorum with 4 of 5 votes",
+				"site a":            "yes false the other nodes will keep quorum with 3 of 5 votes, including the QDevice",
+				"link 1":            "yes false all nodes will keep quorum with 5 of 5 votes",
+				"the quorum device": "yes false all nodes will keep quorum with 4 of 5 votes",
 			},
 		},
 		{
 			name: "nobody has the device", cluster: clusterOf("a1 a2 b1 b2", 1, "ffsplit"),
 			present: Present{NoDevice: []uint32{1, 2, 3, 4}}, faults: "no node gets the vote of the QDevice",
 			want: map[string]string{
-				"site a":  "no true no node keeps quorum (2 of 5 votes, 3 needed), and site b is fenced",
-				"node a1": "yes false the others keep quorum with 3 of 5 votes",
+				"site a":  "no true no node will keep quorum (2 of 5 votes, 3 needed), which will get site b fenced",
+				"node a1": "yes false the other nodes will keep quorum with 3 of 5 votes",
 			},
 		},
 		{
@@ -76,56 +76,56 @@ func TestStand(t *testing.T) {
 			present: Present{NoDevice: a, Down: between(0, a, b), Failing: between(1, a, b)},
 			faults:  "link 0 is down between sites a and b; link 1 loses or delays packets between sites a and b; site a does not get the vote of the QDevice",
 			want: map[string]string{
-				"site b": "no true no node keeps quorum (2 of 5 votes, 3 needed), and site a is fenced",
-				"link 1": "no true site a loses quorum and is fenced; site b keeps quorum with 3 of 5 votes, through the QDevice",
-				"site a": "yes false the others keep quorum with 3 of 5 votes, through the QDevice",
+				"site b": "no true no node will keep quorum (2 of 5 votes, 3 needed), which will get site a fenced",
+				"link 1": "no true site a will lose quorum and be fenced; site b will keep quorum with 3 of 5 votes, including the QDevice",
+				"site a": "yes false the other nodes will keep quorum with 3 of 5 votes, including the QDevice",
 			},
 		},
 		{
 			name: "one node lacks the device", cluster: clusterOf("a1 a2 b1 b2", 1, "ffsplit"),
 			present: Present{NoDevice: []uint32{1}}, faults: "a1 does not get the vote of the QDevice",
 			want: map[string]string{
-				"site b": "no true a1 loses quorum and is fenced; a2 keeps quorum with 3 of 5 votes, through the QDevice",
+				"site b": "no true a1 will lose quorum and be fenced; a2 will keep quorum with 3 of 5 votes, including the QDevice",
 			},
 		},
 		{
 			name: "unknown who reaches the device", cluster: clusterOf("a1 a2 b1 b2", 1, "ffsplit"),
 			present: Present{DeviceUnknown: a},
 			want: map[string]string{
-				"link 0 between a and b": "no false the cluster splits, and the QDevice decides which side keeps quorum",
-				"site b":                 "unknown false the QDevice decides whether site a keeps quorum",
+				"link 0 between a and b": "no false the cluster will split, and the QDevice will decide which side keeps quorum",
+				"site b":                 "unknown false the QDevice will decide whether site a keeps quorum",
 			},
 		},
 		{
 			name: "the device may be at one site", cluster: clusterOf("a1 a2 b1 b2", 1, "ffsplit"), present: Present{DeviceNear: "a"},
 			want: map[string]string{
-				"site a": "unknown false the others keep quorum only if the QDevice survives, " +
-					"but its round trips suggest that it is at this site",
-				"site b": "yes false the others keep quorum with 3 of 5 votes, through the QDevice",
+				"site a": "unknown false the other nodes will keep quorum only if the QDevice survives, " +
+					"but its low latency suggests that it is at this site",
+				"site b": "yes false the other nodes will keep quorum with 3 of 5 votes, including the QDevice",
 			},
 		},
 		{
 			name: "lms with a rival ring", cluster: clusterOf("a1 a2 b1 b2 b3", 1, "lms"),
 			present: Present{Absent: a, Apart: a}, faults: "site a is not in the membership",
-			want: map[string]string{"node b1": "unknown false the QDevice decides whether b2 and b3 keep quorum"},
+			want: map[string]string{"node b1": "unknown false the QDevice will decide whether b2 and b3 keep quorum"},
 		},
 		{
 			name: "a port", cluster: clusterOf("a1 a2 a3", 2, ""), present: Present{Down: between(0, []uint32{3}, a)},
 			faults: "link 0 is down at a3",
-			want:   map[string]string{"link 1": "no true a3 loses quorum and is fenced; a1 and a2 keep quorum with 2 of 3 votes"},
+			want:   map[string]string{"link 1": "no true a3 will lose quorum and be fenced; a1 and a2 will keep quorum with 2 of 3 votes"},
 		},
 		{
 			name: "links without an agent", cluster: clusterOf("a1 a2 a3", 2, ""),
 			present: Present{Unobserved: slices.Concat(between(0, a[1:], b[:1]), between(1, a[1:], b[:1]))},
 			want: map[string]string{
-				"link 1":  "unknown false all nodes keep quorum only if a link works that no agent measures",
-				"node a1": "yes false the others keep quorum with 2 of 3 votes",
+				"link 1":  "unknown false all nodes will keep quorum only if an unmonitored link works",
+				"node a1": "yes false the other nodes will keep quorum with 2 of 3 votes",
 			},
 		},
 		{
 			name: "pvecm expected", cluster: clusterOf("a1 a2 a3 a4 a5", 1, ""),
 			present: Present{Absent: []uint32{4, 5}, Expected: 3, Needed: 2}, faults: "a4 and a5 are down; Corosync expects 3 votes instead of 5",
-			want: map[string]string{"node a1": "yes false the others keep quorum with 2 of 3 votes"},
+			want: map[string]string{"node a1": "yes false the other nodes will keep quorum with 2 of 3 votes"},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -88,7 +88,7 @@ func (l *layout) keepers(p *prediction) string {
 func (l *layout) resets(loses, armed, armedUnknown uint64) string {
 	switch {
 	case loses&armed != 0:
-		return ", and " + l.named(loses&armed) + " will be fenced"
+		return ", which will get " + l.named(loses&armed) + " fenced"
 	case loses&armedUnknown != 0:
 		return ""
 	case l.faults.apart&armed != 0: // The present cut fences these.

@@ -223,6 +223,8 @@ var weakWords = map[string]string{
 	lint.CodeWithdrawn:    "the withdrawn settings",
 	lint.CodeDeviceOdd:    "a QDevice with an odd number of nodes",
 	lint.CodeDeviceSync:   "a long wait for the QDevice",
+	lint.CodeFenceBudget:  "a long stall after a failure",
+	"stall":               "a long gap in the traffic",
 	lint.CodeTokenShort:   "a short token timeout",
 	lint.CodeFailoverLate: "slow link failover",
 	tooBadForHA:           "a link that is too unreliable for HA",
@@ -232,11 +234,20 @@ var weakWords = map[string]string{
 	"present quorum":      "no quorum",
 }
 
+// weakTitle returns the name of a weak point as people read it.
+func weakTitle(name string) string {
+	if link, isLinkDeath := strings.CutSuffix(name, " dies"); isLinkDeath {
+		return "slow failover from " + link
+	}
+
+	return cmp.Or(weakWords[name], name)
+}
+
 // WeakTitles lists the names of some weak points as people read them.
 func WeakTitles(names []string) string {
 	titles := make([]string, len(names))
 	for i, name := range names {
-		titles[i] = cmp.Or(weakWords[name], name)
+		titles[i] = weakTitle(name)
 	}
 
 	return strings.Join(titles, ", ")
@@ -244,7 +255,7 @@ func WeakTitles(names []string) string {
 
 // Sentence returns the text of a weak point, after its name unless the text says what it is about.
 func (w WeakPoint) Sentence() string {
-	if w.conditional || weakWords[w.Name] != "" {
+	if w.conditional || weakTitle(w.Name) != w.Name {
 		return w.Text
 	}
 

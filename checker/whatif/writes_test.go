@@ -45,15 +45,15 @@ func TestCostOfTheSpareBesideBadLine(t *testing.T) {
 	line := []whatif.Pairs{{Link: 0, Node: 1, Peers: []uint32{3, 4}}, {Link: 0, Node: 2, Peers: []uint32{3, 4}}}
 	judged := []whatif.WritePause{{Link: 0}}
 
-	const keeps = "all nodes keep quorum, but only over a link that loses or delays packets"
+	const keeps = "all nodes will keep quorum, but only over a link that loses or delays packets"
 	for name, tt := range map[string]struct {
 		present whatif.Present
 		armed   proxmox.Tri
 		want    string
 	}{
-		"too bad":       {whatif.Present{Failing: line, TooBad: line, Pauses: judged}, proxmox.Yes, "all four nodes may be fenced: the link that is left is too unreliable for HA"},
+		"too bad":       {whatif.Present{Failing: line, TooBad: line, Pauses: judged}, proxmox.Yes, "all four nodes may be fenced, because the remaining link is too unreliable for HA"},
 		"borne":         {whatif.Present{Failing: line, Pauses: judged}, proxmox.Yes, keeps},
-		"no answer yet": {whatif.Present{Failing: line}, proxmox.Yes, keeps + "; it is not known whether HA survives that, or fences nodes"},
+		"no answer yet": {whatif.Present{Failing: line}, proxmox.Yes, keeps + "; it is unknown whether HA will tolerate that or fence nodes"},
 		"disarmed":      {whatif.Present{Failing: line, TooBad: line, Pauses: judged}, proxmox.No, keeps},
 	} {
 		c, stake := twoSitesOfTwo(t), whatif.Stake{Armed: tt.armed}

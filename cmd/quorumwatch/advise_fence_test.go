@@ -27,11 +27,11 @@ func TestAdviseAfterFence(t *testing.T) {
 		status whatif.Answer
 		says   string
 	}{
-		"last night":       {8 * time.Hour, outage.ResetHappened, threeNodes, whatif.Bad, "record from before n3 was fenced"},
+		"last night":       {8 * time.Hour, outage.ResetHappened, threeNodes, whatif.Bad, "trace from before n3 was fenced"},
 		"last week":        {7 * 24 * time.Hour, outage.ResetHappened, threeNodes, whatif.Good, ""},
 		"prevented":        {8 * time.Hour, outage.ResetPrevented, threeNodes, whatif.Good, ""},
 		"changed since":    {8 * time.Hour, outage.ResetHappened, strings.Replace(threeNodes, "version: 3", "version: 2", 1), whatif.Good, ""},
-		"nothing was kept": {8 * time.Hour, outage.ResetPresumed, "", whatif.Good, "no record from before"},
+		"nothing was kept": {8 * time.Hour, outage.ResetPresumed, "", whatif.Good, "no trace from before"},
 	} {
 		at := time.Now().Add(-test.ago)
 		stored := lossyTrace(3*time.Minute, 0.05)

@@ -59,12 +59,12 @@ func TestCheckFromPresentState(t *testing.T) {
 	}
 
 	status, short, _ := runCommand(t, "check", "--agent", url, "--columns", "80")
-	isShort := strings.Count(short, "\n") < 24 && !strings.Contains(short, "IF THIS FAILS")
+	isShort := strings.Count(short, "\n") < 24 && !strings.Contains(short, "SINGLE FAILURES")
 	if status != 1 || !isShort || !strings.Contains(short, "\n  1.      repair this first: link 0 is down") || strings.Count(short, "is down") != 1 {
 		t.Errorf("status %d\n%s", status, short)
 	}
 
-	if status, long, _ := runCommand(t, "check", "--agent", url, "--all"); status != 1 || !strings.Contains(long, "IF THIS FAILS") {
+	if status, long, _ := runCommand(t, "check", "--agent", url, "--all"); status != 1 || !strings.Contains(long, "SINGLE FAILURES") {
 		t.Errorf("with --all: status %d\n%s", status, long)
 	}
 }
@@ -96,8 +96,8 @@ func TestLongMeasurementIsSaved(t *testing.T) {
 
 	r := answerTo(t, "check", "--agent", url)
 	more := (&checkFlags{length: time.Hour}).whereIsMore(&question{process: &process{}}, r)
-	text, err := os.ReadFile(strings.TrimPrefix(more, "all of it is in "))
-	if err != nil || !strings.Contains(string(text), "IF THIS FAILS") {
+	text, err := os.ReadFile(strings.TrimPrefix(more, "the full report is in "))
+	if err != nil || !strings.Contains(string(text), "SINGLE FAILURES") {
 		t.Errorf("%s: %v\n%s", more, err, text)
 	}
 }

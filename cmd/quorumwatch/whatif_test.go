@@ -17,7 +17,7 @@ import (
 func TestPlanExample(t *testing.T) {
 	args := []string{"plan", "--config", "../../examples/plan-corosync.conf", "--site", "a=pve1,pve2,pve3", "--site", "b=pve4,pve5"}
 	status, out, errs := runCommand(t, args...)
-	if status != int(whatif.Change) || errs != "" || !strings.HasPrefix(out, "CHANGE    1 weak point: site a\n") {
+	if status != int(whatif.Change) || errs != "" || !strings.HasPrefix(out, "CHANGE    the cluster has 1 weak point: site a\n") {
 		t.Errorf("status %d\n%s%s", status, errs, out)
 	}
 	args = append(args, "--add-node", "pve6:b", "--qdevice", "192.0.2.9", "--set", "totem.token_coefficient=125", "--rtt", "4ms")
@@ -73,13 +73,13 @@ func TestWidth(t *testing.T) {
 		"totem.token=1000,totem.token_coefficient=0,totem.token_retransmits_before_loss_const=8,totem.interface.*.knet_ping_interval=300,totem.interface.*.knet_ping_timeout=900,totem.link_mode=passive",
 	} {
 		for _, columns := range []int{60, 80, 140} {
-			_, out, errs := runCommand(t, "replay", "../../examples/demo.trace", "--passes", "2", "--compare", more, "--columns", strconv.Itoa(columns))
+			_, out, errs := runCommand(t, "replay", "../../examples/demo.trace", "--passes", "2", "--all", "--compare", more, "--columns", strconv.Itoa(columns))
 			for line := range strings.Lines(out) {
 				if line = strings.TrimSuffix(line, "\n"); utf8.RuneCountInString(line) > columns && strings.Contains(strings.TrimSpace(line), " ") {
 					t.Errorf("%d columns: %s", columns, line)
 				}
 			}
-			if all := strings.Join(strings.Fields(out), " "); !strings.Contains(all, "--set "+strings.ReplaceAll(more, ",", " --set ")) || !strings.Contains(all, "worst token delay") || errs != "" {
+			if all := strings.Join(strings.Fields(out), " "); !strings.Contains(all, "--set "+strings.ReplaceAll(more, ",", " --set ")) || !strings.Contains(all, "longest token delay") || errs != "" {
 				t.Errorf("%d columns:\n%s%s", columns, out, errs)
 			}
 		}

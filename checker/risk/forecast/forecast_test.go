@@ -155,8 +155,8 @@ func TestNotEnoughData(t *testing.T) {
 	}{
 		{time.Hour, 1, 0, "no path was measured", 0},
 		{time.Hour, 0.7, 0, "no measurements for 70", 0},
-		{40 * time.Second, 0, 0, "40 s of probes; a first figure after 10 min", 560 * time.Second},
-		{90 * time.Second, 0, 0.1, "1.5 min of probes", 510 * time.Second},
+		{40 * time.Second, 0, 0, "the probes cover 40 s, and a forecast needs 10 min", 560 * time.Second},
+		{90 * time.Second, 0, 0.1, "the probes cover 1.5 min", 510 * time.Second},
 		{3 * time.Minute, 0, 0.1, "", 0},
 		{11 * time.Minute, 0.1, 0, "", 0},
 	} {

@@ -17,27 +17,27 @@ func TestText(t *testing.T) {
 	}{
 		{
 			Forecast{Steady: true, LinkFlap: newRate(15, 12, 20, false), TokenLoss: newRate(0.5, 0.2, 1, false), Split: rarely, QuorumLoss: rarely},
-			"at this rate a link flap every 4 min (3 min to 5 min), a token loss every 2 h (1 h to 5 h), a split less than once in 2 h",
+			"at this rate, expect a link flap every 4 min (3 min to 5 min), a token timeout every 2 h (1 h to 5 h), a cluster split less than once in 2 h",
 		},
 		{
 			Forecast{LinkFlap: rarely, TokenLoss: rarely, Split: rarely, QuorumLoss: rarely},
-			"at this rate a link flap less than once in 2 h; the network is changing",
+			"at this rate, expect a link flap less than once in 2 h; the network is changing",
 		},
 		{
 			Forecast{Steady: true, LinkFlap: rarely, Paths: 20, Guessed: 10, Blind: 2},
-			"at this rate a link flap less than once in 2 h; 12 of 20 paths were not measured: 10 are assumed to be like others, 2 to lose nothing",
+			"at this rate, expect a link flap less than once in 2 h; 12 of 20 paths were not measured: 10 are assumed to be like others, 2 to lose nothing",
 		},
 		{
 			Forecast{LinkFlap: rarely, Paths: 20, Guessed: 10},
-			"at this rate a link flap less than once in 2 h; the network is changing; 10 of 20 paths were not measured and are assumed to be like others",
+			"at this rate, expect a link flap less than once in 2 h; the network is changing; 10 of 20 paths were not measured and are assumed to be like others",
 		},
 		{
 			Forecast{Steady: true, LinkFlap: rarely, Paths: 20, Blind: 6},
-			"at this rate a link flap less than once in 2 h; 6 of 20 paths were not measured and are assumed to lose nothing",
+			"at this rate, expect a link flap less than once in 2 h; 6 of 20 paths were not measured and are assumed to lose nothing",
 		},
 		{
 			Forecast{Steady: true, LinkFlap: weekly, TokenLoss: rarely},
-			"at this rate a link flap now and then, a token loss less than once in 2 h",
+			"at this rate, expect a link flap now and then, a token timeout less than once in 2 h",
 		},
 	} {
 		if got := tt.f.sentence(); got != tt.want {

@@ -57,7 +57,7 @@ func (a *answerWriter) margin() string {
 		return "unknown; the token timeout is " + format.Time(token.Duration())
 	}
 
-	return fmt.Sprintf("%s of the token timeout (%s) was left after the longest gap, which lasted %s (%s)",
+	return fmt.Sprintf("%s of the token timeout (%s) was left after the longest gap: %s, %s",
 		format.Margin(1-float64(v.Gap)/float64(token)), format.Time(token.Duration()), format.Time(v.Gap.Duration()), v.Where)
 }
 

@@ -55,7 +55,7 @@ func (a *answerWriter) step(number int, s *whatif.Step) {
 	}
 	row(s.Blocked, "off", travel)
 
-	layout := "nodes per site: " + s.LayoutText()
+	layout := s.LayoutText() + " (nodes per site)"
 	if len(s.Exposed) > 0 {
 		layout += "; the cluster would not survive these failures: " + someOf(s.Exposed, a.all)
 	}

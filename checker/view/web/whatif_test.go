@@ -29,14 +29,14 @@ func TestWhatIf(t *testing.T) {
 		WhatIf: whatIf(rep, 1), Preflight: refuse, Token: func() time.Duration { return 3 * time.Second },
 	})
 	for query, want := range map[string][]string{
-		"":                             {"<h1>NEEDS A CHANGE. The cluster has weak points.</h1>", "<b>site a</b>: NO QUORUM", "<b>a QDevice at a separate site</b>: fixes", `href="whatif?fail=site&#43;b"`},
-		"fail=site+b":                  {"If this fails: site b", "NO QUORUM (2 votes, 3 needed); a1 a2 are fenced.", "CHANGE. The cluster has weak points."},
-		"fail=site+b&device=192.0.2.9": {"current: NO QUORUM", "changed: The others keep quorum", "With the current settings: 16 guests go down, and none restarts.", "With the changed settings: 8 guests go down; HA"},
+		"":                             {"<h1>NEEDS A CHANGE. The cluster has weak points.</h1>", "If site a fails, the cluster will lose quorum", "<b>Add a QDevice at a separate site.</b> This fixes", `href="whatif?fail=site&#43;b"`},
+		"fail=site+b":                  {"If this fails: site b", "The cluster will lose quorum (2 votes, 3 needed); a1 and a2 will be fenced.", "CHANGE. The cluster has weak points."},
+		"fail=site+b&device=192.0.2.9": {"current: The cluster will lose quorum", "changed: The other nodes will keep quorum", "With the current settings: 16 guests go down, and none restarts.", "With the changed settings: 8 guests go down; HA"},
 		"token=8000":                   {`<td class="changed">8.25 s`, "The change neither adds nor fixes a weak point.", `<td class="changed">20.1 s`, "quorumwatch plan --set totem.token=8000"},
 		"device=192.0.2.9":             {"The change fixes weak points: site a, site b", `class="changed"`, "now none"},
 		"fail=node+a1":                 {"4 guests go down; HA manages 3 of them.", `href="preflight?stop=a1"`, "now 3000"},
-		"fail=node+a1&token=15000":     {"But a failure stops the cluster for", "The change adds a weak point: long freeze."},
-		"fail=node+a1&token=30000":     {"nodes that keep quorum may be fenced, too", "<b>long freeze</b> (new)", "but see the weak point <b>long freeze</b>"},
+		"fail=node+a1&token=15000":     {"But a failure would stall the cluster for", "The change adds a weak point: a long stall after a failure."},
+		"fail=node+a1&token=30000":     {"even the nodes that keep quorum may be fenced", "<b>New:</b> A failure would stall", "; but a failure would stall"},
 		"token=%3Cscript%3E":           {"&lt;script&gt;&#34; is not a number"},
 		"token=5":                      {"choose longer timers"},
 		"fail=site+nowhere":            {"CHANGE. The cluster has weak points."},
@@ -94,10 +94,10 @@ func TestWhatIfAgreesWithPlan(t *testing.T) {
 		mark          view.Mark // of the loss of a node
 	}{
 		"a token of 10 s with a QDevice": {"aabb", "192.0.2.9", "token=10000", []string{
-			"change adds a weak point: qdevice-sync", "nodes may be fenced", "freeze after a failure 11.2 s 26.6 s",
+			"change adds a weak point: a long wait for the QDevice", "nodes may be fenced", "stall after a failure 11.2 s 26.6 s",
 		}, view.Warning},
 		"a QDevice for five nodes": {"aabbc", "", "device=192.0.2.9", []string{
-			"change adds a weak point: qdevice-odd", "remove the device", "votes 5, 3 needed 9, 5 needed",
+			"change adds a weak point: a QDevice with an odd number of nodes", "remove the device", "votes 5, 3 needed 9, 5 needed",
 		}, view.Fine},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -152,10 +152,10 @@ func TestWhatIfReserve(t *testing.T) {
 	}{
 		"holds": {checker.Reserve{Holds: checker.Yes}, view.Fine, "GOOD. The cluster", "guests go down"},
 		"fits nowhere": {
-			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "but not for all guests", "vm:104 cannot restart on another node",
+			checker.Reserve{Holds: checker.No, Stranded: 1, Guest: "vm:104"}, view.Warning, "could leave guests down", "vm:104 cannot restart on another node",
 		},
 		"a storage fails too": {
-			checker.Reserve{Holds: checker.No, Hanging: 3}, view.Warning, "but not for all guests", "3 guests on the other nodes hang",
+			checker.Reserve{Holds: checker.No, Hanging: 3}, view.Warning, "could leave guests down", "3 guests on the other nodes hang",
 		},
 		"a storage somewhere": {
 			checker.Reserve{Unexamined: []placement.Reason{placement.Unplaced}, Unplaced: []string{"nas"}},

@@ -64,8 +64,8 @@ func TestHAAfterOrdinaryPasting(t *testing.T) {
 
 func TestAnswersAboutHA(t *testing.T) {
 	for state, want := range map[string]string{
-		"idle":                   "good: no single failure",
-		"old timestamp –\ndead?": "bad: 1 weak point: HA on n2",
+		"idle":                   "good: a single failure would affect only",
+		"old timestamp –\ndead?": "bad: the cluster has 1 weak point: HA on n2",
 		"asleep":                 "unknown: not enough data: line 5 about HA was not understood",
 	} {
 		text := strings.Replace(soundHA, "n2 (idle", "n2 ("+state, 1) + status(0, 3, "", 1, 2, 3)

@@ -88,7 +88,7 @@ func TestSoakContinues(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "soak")
 
 	first := soaked(t, file, length, 70*time.Second)
-	if !strings.Contains(strings.Join(first.Reasons, "\n"), "the answer so far") {
+	if !strings.Contains(strings.Join(first.Reasons, "\n"), "the result so far") {
 		t.Errorf("an incomplete soak does not say so: %q", first.Reasons)
 	}
 	whole := readFile(t, file)
