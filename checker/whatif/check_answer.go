@@ -255,7 +255,7 @@ func (c *check) getAnswers() string {
 func (c *check) wordBasis() []string {
 	load := format.Count(len(c.Load), "backup, migration or replication job") + " during that time"
 	if c.NoHost {
-		load = "no data about backups or migrations (make sure that the measurement includes one)"
+		load = "no data about backups or migrations (make sure that one ran)"
 	}
 
 	paths := " on " + format.Count(c.answered(), "path")

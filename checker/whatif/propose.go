@@ -299,7 +299,7 @@ func (c *Cluster) layouts(balances ...candidate) []candidate {
 		out = append(out, deviceApart)
 	}
 	if len(c.Links) == 1 {
-		second := candidate{Changes: Changes{Links: 2}, text: "add a second link over other switches and another route, with no migration or guest traffic"}
+		second := candidate{Changes: Changes{Links: 2}, text: "add a second link over other switches and another route, free of guests and migrations"}
 		if c.Conf.Transport != "knet" {
 			second.Set = []string{"totem.transport="}
 		}

@@ -275,7 +275,7 @@ func (e Effect) Words() string {
 	if len(parts) == 0 {
 		parts = append(parts, "this helps in part")
 	}
-	add("it does not fix:", slices.DeleteFunc(slices.Clone(e.Leaves), func(name string) bool { return slices.Contains(e.Eases, name) }))
+	add("weak points afterwards:", slices.DeleteFunc(slices.Clone(e.Leaves), func(name string) bool { return slices.Contains(e.Eases, name) }))
 	return strings.Join(parts, "; ")
 }
 

@@ -34,7 +34,6 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 	s.table(minor, &paths.Writer)
 	table := s.parts[len(s.parts)-1]
 
-	s.line("")
 	s.text(vital, "more", more)
 
 	if s.height() > screenLines {
@@ -164,7 +163,7 @@ func (s *summary) otherLimits() {
 			names = append(names, l.Title())
 		}
 		if status == whatif.Pass && s.Last().Tolerance != nil {
-			names = append(names, "tolerance ("+s.Last().Tolerance.LossText()+" packet loss on the only working link)")
+			names = append(names, "tolerance ("+s.Last().Tolerance.LossText()+" loss on one link)")
 		}
 
 		if len(names) > 0 {

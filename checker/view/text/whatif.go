@@ -264,6 +264,9 @@ func (a *answerWriter) figures() {
 
 	a.Line("")
 	a.Table(rows)
+	if slices.ContainsFunc(rows, func(row []string) bool { return strings.HasSuffix(row[0], " per hour") }) {
+		a.Wrap("", 0, "Each rate is followed by its 90 % confidence interval.")
+	}
 }
 
 // differing returns the head of a table of Figures, the rows whose values differ, and the rows that these belong to.
@@ -400,7 +403,7 @@ func perHour(r checker.Rate) string {
 	case r.High > uselessBound:
 		return "trace too short"
 	}
-	return "none seen (could be up to " + format.Number(r.High) + ")"
+	return "0 (0 to " + format.Number(r.High) + ")"
 }
 
 // share formats a time and its share of the token timeout.
