@@ -46,11 +46,11 @@ func newCheckCommand(p *process) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "List what could get nodes fenced, or test the network to a new site",
-		Long: `check lists what to change in this cluster, the most dangerous first, each with a recommended action.
-It checks the network, the votes and links, Corosync's version and timers, this host's interfaces,
-the agents, and the jobs of Proxmox VE. Its answer fits on one screen; --all prints the full report.
-It evaluates failures from the current state of the cluster, unless --healthy is given.
+		Short: "List what could get nodes fenced, or test a new site",
+		Long: `check lists what to change in this cluster, the most dangerous first, each with a recommended
+action. It checks the network, the votes and links, Corosync's version and timers, this host's
+interfaces, the agents, and the jobs of Proxmox VE. Its answer fits on one screen; --all prints the
+full report. It evaluates failures from the current state of the cluster, unless --healthy is given.
 
 If an agent runs on this node, check uses its measurements of the last hour (trace.keep). Otherwise
 it sends probes for ten seconds, from a separate port to port 5412 of the peers, which must run an

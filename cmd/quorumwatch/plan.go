@@ -24,7 +24,7 @@ func newPlanCommand(p *process) *cobra.Command {
 	var f planFlags
 	cmd := &cobra.Command{
 		Use:   "plan [FILE]",
-		Short: "Predict the effect of failures and configuration changes on a cluster",
+		Short: "Predict the effect of failures and changes on a cluster",
 		Long: `plan predicts which nodes will keep quorum and which will be fenced if a node, a site, a link, the
 connection between two sites or the QDevice fails, alone or together with a second failure. It works
 from a corosync.conf, or from sites and node counts, and sends no traffic.
@@ -39,11 +39,11 @@ the failures that leave Ceph without quorum.
 On a node, and with --agent, failures start from the current state: the members, links and QDevice
 that work now. Otherwise they start from a healthy cluster. The answer says which state was used.
 
-Quorum is computed by votequorum's own rules; link failover and token timeouts come from a simulation
-of Totem and knet. To see all effects of a recommended change, append its flags to the command.
+Quorum is computed by votequorum's own rules; link failover and token timeouts come from a
+simulation of Totem and knet. To see all effects of a recommended change, append its flags.
 
-The answer is good if no single failure has avoidable consequences. A short stall is unavoidable, and
-so is the loss of the failed nodes, or of the smaller side of a network partition.`,
+The answer is good if no single failure has avoidable consequences. A short stall is unavoidable,
+and so is the loss of the failed nodes, or of the smaller side of a network partition.`,
 		Example: `  quorumwatch plan --site a=pve1,pve2 --site b=pve3,pve4          # this machine's corosync.conf
   quorumwatch plan --healthy --down link0 --down qdevice          # with two assumed faults
   quorumwatch plan --site a:3,b:3 --links 2 --rtt 4ms             # a new cluster

@@ -20,8 +20,8 @@ func newReplayCommand(p *process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay [trace]",
 		Short: "Simulate Corosync on a recorded network, with any settings",
-		Long: `replay runs a trace (the latency and packet loss on all paths of the cluster) through a simulation of
-Corosync's token and knet's links, with the settings that were in force, and with others for
+		Long: `replay runs a trace (the latency and packet loss on all paths of the cluster) through a simulation
+of Corosync's token and knet's links, with the settings that were in force, and with others for
 comparison. It shows how often the token would have timed out. --all also shows when, and which
 paths were losing packets at that time.
 
