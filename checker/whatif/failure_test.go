@@ -326,7 +326,7 @@ func TestRefused(t *testing.T) {
 		`"soon" is not a duration`:            assume(Network{RTT: []string{"soon"}}),
 		`"3" is not a link`:                   assume(Network{RTT: []string{"/3=1ms"}}),
 		`"a-c" is neither a site, a pair`:     assume(Network{RTT: []string{"a-c=1ms"}}),
-		"expected node names or a node count":     site("a:3,b"),
+		"expected node names or a node count": site("a:3,b"),
 		"a site has 1 to 64 nodes":            site("a:0"),
 		"node names and node counts":          site("a=n1", "b:3"),
 		"is in site a and in site b":          site("a=n1", "b=n1"),
