@@ -68,12 +68,12 @@ func TestNextFailures(t *testing.T) {
 	}
 
 	want := []string{
-		"critical|Link 1|failing now|Site b loses quorum and is fenced; site a keeps quorum with 3 of 5 votes." +
-			"|8 guests will go down; HA manages 6 of them.|All nodes keep quorum with 5 of 5 votes.",
+		"critical|Link 1|failing now|Site b will lose quorum and be fenced; site a will keep quorum with 3 of 5 votes." +
+			"|8 guests will go down; HA manages 6 of them.|All nodes will keep quorum with 5 of 5 votes.",
 		"warning|Link 0|",
-		"warning|Any one node||The others keep quorum, but only over a link that loses or delays packets.|4 guests will go down; HA manages 3 of them.|",
-		"|Site a||No node keeps quorum (2 of 5 votes, 3 needed), and site b is fenced.|20 guests will go down, and none will restart.|",
-		"|Site b||The others keep quorum with 3 of 5 votes.|8 guests will go down; HA manages 6 of them.|",
+		"warning|Any one node||The other nodes will keep quorum, but only over a link that loses or delays packets.|4 guests will go down; HA manages 3 of them.|",
+		"|Site a||No node will keep quorum (2 of 5 votes, 3 needed), which will get site b fenced.|20 guests will go down, and none will restart.|",
+		"|Site b||The other nodes will keep quorum with 3 of 5 votes.|8 guests will go down; HA manages 6 of them.|",
 	}
 	for _, row := range want {
 		if !slices.ContainsFunc(got, func(text string) bool { return strings.HasPrefix(text, row) }) {

@@ -68,7 +68,7 @@ func TestCheckKnowsTheAgentsSites(t *testing.T) {
 		})
 
 		_, out, errs := runCommand(t, "check", "--agent", url, "--columns", "200")
-		if !strings.Contains(out, want) || !strings.Contains(out, "a good answer requires") {
+		if !strings.Contains(out, want) || !strings.Contains(out, "but GOOD requires") {
 			t.Errorf("want %q:\n%s%s", want, out, errs)
 		}
 	}

@@ -77,7 +77,7 @@ func TestSameFigures(t *testing.T) {
 		t.Errorf("advise: %s, expected %s; check: %s, expected %s", a.Ring.Losses, a.Expected, c.Ring.Losses, c.Expected)
 	}
 	for _, text := range []string{advise.Reasons[0], check.Text} {
-		if !strings.Contains(text, "not counting 1 outage") {
+		if !strings.Contains(text, "not counting 1 network partition") {
 			t.Error(text)
 		}
 	}

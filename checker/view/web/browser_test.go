@@ -161,7 +161,7 @@ func testWhatIf(t *testing.T, b *browser.Browser, s *site) {
 
 	b.Type(t, "[name=device]", "192.0")
 	s.serve(fixtureOf(checkertest.Cluster{Nodes: 2, Sites: 2, Links: 2}, checkertest.Healthy))
-	b.Await(t, body+`.includes("current: NO QUORUM")`)
+	b.Await(t, body+`.includes("current: The cluster will lose quorum")`)
 	b.Await(t, `document.activeElement.value == "192.0"`)
 }
 

@@ -144,7 +144,7 @@ func (w *world) expectNoResets(r *checker.Report) {
 		w.t.Errorf("the page: %+v", steps[len(steps)-1])
 	}
 	for _, f := range r.Standing.Next {
-		if len(f.Now.Loses) > 0 && !strings.Contains(f.Now.Text, "no node is fenced") {
+		if len(f.Now.Loses) > 0 && !strings.Contains(f.Now.Text, "no node will be fenced") {
 			w.t.Errorf("%s: %s", f.Name, f.Now.Text)
 		}
 	}

@@ -75,7 +75,7 @@ func TestCablingAndCeph(t *testing.T) {
 
 		s = w.Report(4).Standing
 		costsCeph := func(f checker.NextFailure) bool {
-			return f.Name == "node a1" && f.Worse && f.Now.MayFail == checker.Yes && strings.Contains(f.Now.Text, "Ceph loses")
+			return f.Name == "node a1" && f.Worse && f.Now.MayFail == checker.Yes && strings.Contains(f.Now.Text, "leaves Ceph without quorum")
 		}
 		if s.State != checker.AtRisk || s.SpareNodes != 0 || !slices.ContainsFunc(s.Next, costsCeph) {
 			t.Errorf("without b1 the standing is %+v", s)

@@ -151,11 +151,11 @@ func TestServers(t *testing.T) {
 		},
 		{
 			name: "the QDevice is a guest", storage: nfs, sites: basement, macs: map[string]string{deviceHost: guestMAC},
-			want: []string{"any one node, but not of site a, and the QDevice runs on a1", "the QDevice fails with a1"},
+			want: []string{"any one node, but not of site a, and the QDevice runs on a1", "the QDevice will fail together with a1"},
 		},
 		{
 			name: "the QDevice is behind a router", storage: nfs, sites: basement, deviceSite: "unknown",
-			want: []string{doubt + ", but it is unknown where the QDevice runs", "that needs the QDevice to survive"},
+			want: []string{doubt + ", but it is unknown where the QDevice runs", "this requires the QDevice to keep running"},
 		},
 		{
 			name: "the QDevice is a machine at an unknown site", storage: nfs, sites: basement, deviceSite: "unknown",
@@ -165,7 +165,7 @@ func TestServers(t *testing.T) {
 		{name: "all monitors run", storage: rbd, ceph: withQuorum("a1", "b1", "tie"), want: []string{plain}},
 		{
 			name: "a monitor is down", storage: rbd, ceph: withQuorum("a1", "tie"),
-			want: []string{"At risk: Ceph's monitor b1 is down", "Ceph loses its quorum (1 of 3 monitors, 2 needed)"},
+			want: []string{"At risk: Ceph's monitor b1 is down", "leaves Ceph without quorum (1 of 3 monitors, 2 needed)"},
 		},
 		{
 			name: "a monitor was down when Ceph last answered", storage: rbd,
@@ -175,11 +175,11 @@ func TestServers(t *testing.T) {
 		{name: "Ceph by site", storage: rbd, ceph: pool([]int{0, 1, 2}, []int{0, 2, 3}), want: []string{plain}},
 		{
 			name: "Ceph by host", storage: rbd, ceph: pool([]int{0, 1}, []int{0, 2}, []int{1, 2}),
-			want: []string{"the cluster survives the loss of any one node, but not of site a (for Ceph)", "Ceph's pool vm falls below min_size and blocks"},
+			want: []string{"the cluster survives the loss of any one node, but not of site a (for Ceph)", "Ceph's pool vm will be below min_size and block I/O"},
 		},
 		{
 			name: "Ceph does not answer", storage: rbd, ceph: &proxmox.CephData{Unknown: "Ceph does not answer"},
-			want: []string{doubt, "Ceph's data is not examined: Ceph does not answer", "Not checked: Ceph's data"},
+			want: []string{doubt, "Ceph's pools were not checked: Ceph does not answer", "Not checked: Ceph's data"},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -94,7 +94,7 @@ func TestSpareDiesBesideBadLine(t *testing.T) {
 	inBadLineWorld(t, 2, allFour, func(w badLineWorld) {
 		w.lines(10*time.Second, jittery(0))
 		w.lines(30*time.Second, jittery(0.02))
-		w.everyNodeHas(checker.AtRisk, "if link 1 fails, all nodes keep quorum")
+		w.everyNodeHas(checker.AtRisk, "if link 1 fails, all nodes will keep quorum")
 
 		w.lines(30*time.Second, jittery(0.06))
 		w.lines(25*time.Second, jittery(0.12))

@@ -157,7 +157,7 @@ func FalseRecoveryIn(message string) bool {
 	return strings.Contains(message, "[recovering]") && callsFaultPresent(message)
 }
 
-var saysAllKeepQuorum = regexp.MustCompile(`(?i)\ball nodes keep quorum`)
+var saysAllKeepQuorum = regexp.MustCompile(`(?i)\ball nodes will keep quorum`)
 
 // checkGoingDown checks that no next failure costs less than the cut of which the screen says that it resets nodes.
 func (p *drillPlay) checkGoingDown(r *checker.Report, next []view.Next) {
