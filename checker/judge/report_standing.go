@@ -93,6 +93,16 @@ func (s *situation) instruction(d *diagnosis, i *checker.Incident) (in incident.
 	return describe.Completed(s.Facts, in)
 }
 
+// forRemainingFault returns the action while one fault has ended and another continues. A Corosync that was stopped cleanly has
+// no incident, so the only action would otherwise be that nothing needs repair.
+func (s *situation) forRemainingFault(asked incident.Instruction) incident.Instruction {
+	if x := s.faultWithoutIncident(); x != nil && x.Code == checker.CodePeerCorosync && !incident.Pressing(asked) {
+		return describe.WithoutIncident(s.Facts)
+	}
+
+	return asked
+}
+
 // forGuests returns the step while HA has yet to start guests.
 func (s *situation) forGuests(asked incident.Instruction) incident.Instruction {
 	if incident.AsksForWork(asked) {

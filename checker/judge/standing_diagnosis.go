@@ -241,7 +241,7 @@ var diagnoses = []diagnosis{
 		holds: func(s *situation) bool { return s.eased != nil || s.ended != nil && s.faultRemains() },
 		says:  (*situation).easedHeadline,
 		about: func(s *situation) *checker.Incident { return cmp.Or(s.eased, s.pending) },
-		step:  asAsked,
+		step:  (*situation).forRemainingFault,
 	},
 	{
 		name: checker.DiagnosisEnded, state: checker.Recovering, ground: checker.ReasonCalm,

@@ -140,8 +140,8 @@ func (s *situation) easedHeadline() facts.Headline {
 		return facts.HeadlineOf("one fault has ended, but %s", s.lasting.Fault.Text).So(waits)
 	case len(next.Prospect.Faults) > 0:
 		return facts.HeadlineOf("the worst is over, but %s", strings.Join(next.Prospect.Faults, ", and ")).So(waits)
-	case s.lossWithoutIncident() != nil:
-		return facts.HeadlineOf("one fault has ended, but %s", s.lossWithoutIncident().Title).So(waits)
+	case s.faultWithoutIncident() != nil:
+		return facts.HeadlineOf("one fault has ended, but %s", s.faultWithoutIncident().Title).So(waits)
 	}
 
 	return facts.HeadlineOf("the worst is over").So(waits)

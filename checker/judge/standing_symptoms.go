@@ -171,13 +171,17 @@ func lossyToDevice(f *facts.Facts) []uint32 {
 func (s *situation) faultRemains() bool {
 	links := s.Standing.Present
 
-	return s.lasting != nil || len(links.Down)+len(links.Failing) > 0 || s.lossWithoutIncident() != nil
+	return s.lasting != nil || len(links.Down)+len(links.Failing) > 0 || s.faultWithoutIncident() != nil
 }
 
-// lossWithoutIncident returns a warning about a lossy path that belongs to no incident, or nil.
-func (s *situation) lossWithoutIncident() *checker.Finding {
+// faultWithoutIncident returns a warning about a lossy path that belongs to no incident, or about a stopped Corosync, or nil.
+func (s *situation) faultWithoutIncident() *checker.Finding {
 	for k := range s.report.Findings {
-		if x := &s.report.Findings[k]; x.Code == checker.CodePathLoss && x.Severity >= checker.Warning && x.Incident == "" {
+		x := &s.report.Findings[k]
+
+		// The incident of a network fault may list a stopped Corosync among its findings, although its repair starts no Corosync.
+		isFault := (x.Code == checker.CodePathLoss && x.Incident == "") || x.Code == checker.CodePeerCorosync
+		if isFault && x.Severity >= checker.Warning {
 			return x
 		}
 	}

@@ -87,6 +87,10 @@ type Cause struct {
 	// Stalls says that hosts have lately stood still, and BadLine that loss or delay keeps the ring from settling.
 	Stalls, BadLine bool
 
+	// Divides says that the fault of the outage's entry still keeps nodes out of the ring. A node that has booted since the
+	// fault began has no threat for these nodes, because it has never seen them as members.
+	Divides bool
+
 	// LastLink says that the outage has had an incident about a last link that is too bad for HA.
 	LastLink bool
 
@@ -182,7 +186,7 @@ func (o *Outage) mayClear(in *Input) bool {
 	wait := policy.ClearAfter
 
 	switch relapsed := o.Alarm.After(o.Since); {
-	case !o.Phase.Bad(), !in.Danger.Settled, in.Danger.Near, in.Unjudged:
+	case !o.Phase.Bad(), !in.Danger.Settled, in.Danger.Near, in.Unjudged, in.Cause.Divides:
 		return false
 	case o.Phase == PhaseUnstable, in.Cause.Stalls && relapsed: // The next alarm is expected, so only the end is told.
 		return false

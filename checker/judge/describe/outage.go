@@ -100,6 +100,7 @@ func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident)
 // explanation returns what the incidents say about the danger. cause may be nil.
 func explanation(f *facts.Facts, o *outage.Outage, open incident.Open, entry, cause *checker.Incident) outage.Cause {
 	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: staysUrgent(f, entry)}
+	c.Divides = entry.Cause == incident.Cut && entry.Course == incident.Lasts && Divides(f, entry)
 	c.LastLink = slices.Contains(o.Keys, incident.KindHALink.Traits().Key)
 	if cause != nil {
 		c.Since = cause.Began()

@@ -43,7 +43,7 @@ func divide(f *Facts) Division {
 	d := Division{Here: []uint32{f.Local.ID}}
 
 	// Once the cluster is divided, the headline says who has quorum. That must not outlast the loss of one of those nodes.
-	divided := slices.ContainsFunc(f.Peers, func(p *Peer) bool { return f.CutOff(p) || p.Lost() || CorosyncStopped(f, p) })
+	divided := slices.ContainsFunc(f.Peers, func(p *Peer) bool { return f.CutOff(p) || p.Lost() || CorosyncStopped(f, p) || stoppedBehindCut(f, p) })
 
 	var unreached, apart []uint32
 	for _, p := range f.Peers {
@@ -101,6 +101,12 @@ func CorosyncStopped(f *Facts, p *Peer) bool {
 	knetLostFirst := p.Knet == checker.KnetDisconnected && (!p.Out || p.KnetSince.Before(p.Since))
 
 	return said && (!p.InRing() || knetLostFirst)
+}
+
+// stoppedBehindCut reports whether the last bulletin of a peer said that its Corosync was stopped, and is only overdue because
+// of a silence that is too young to be a cut. Without it, a partition that has been foreseen would vanish for some seconds.
+func stoppedBehindCut(f *Facts, p *Peer) bool {
+	return p.View != nil && !p.View.Corosync && !p.InRing() && p.Out && p.Gap < f.CutAfter+BulletinLag
 }
 
 // startedAnew reports whether a member says that it is alone in another ring, as after a restart of its Corosync.

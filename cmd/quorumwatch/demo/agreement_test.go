@@ -93,7 +93,7 @@ func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result, 
 			course += fmt.Sprintf("%.1f s: %s\n", m.Received.Sub(d.cluster.Start).Seconds(), message.New(m.Notification, true).Subject)
 		}
 	})
-	return result
+	return result, course
 }
 
 func starve(ctx context.Context, d *Demo) {

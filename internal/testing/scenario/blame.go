@@ -141,6 +141,15 @@ func (b blame) innocent(incidents []incident.Incident) string {
 		faulty = append(faulty, slices.Concat(c.sides...)...)
 	}
 
+	// A clean stop is no fault. But beside a network partition it can cost the quorum, and then has an incident.
+	for _, f := range b.faults {
+		for _, s := range f.stoppages() {
+			if s.What == fault.CorosyncStopped && len(b.culprits) > 0 {
+				faulty = append(faulty, s.Node)
+			}
+		}
+	}
+
 	for _, i := range incidents {
 		// The ring as a whole can lose its quorum through a clean stop, or through the device.
 		placeless := len(i.Place.Side) == 0 && len(b.culprits) < len(b.faults)

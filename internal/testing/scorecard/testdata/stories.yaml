@@ -183,3 +183,18 @@
     - {severity: critical, kind: cut}
     - {phase: ended, says: '(?s)no quorum for at least.*It lasted at least'}
   most: 6
+
+- name: a-node-reboots-while-a-site-is-cut-off
+  kind: outage-cut
+  cluster: {sites: [3, 2], links: 1}
+  faults:
+    - {from: 15s, until: 130s, what: Corosync stopped, nodes: [4]}
+    - {from: 21s, until: 85s, what: silence, nodes: [4, 5]}
+    - {from: 34s, until: 59s, what: power off, nodes: [1]}
+  tail: 10s
+  told:
+    - {by: 26s, severity: critical, kind: cut}
+    - {after: 85s, phase: recovered}
+  never: [site b is still missing]
+  most: 12
+  keeps: ["true", no early all-clear]
