@@ -8,12 +8,23 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// A node without evidence of its own adopts a peer's incident that is adoptAfter old.
-const adoptAfter = 5 * time.Second
+// Times in which the nodes come to the same incidents.
+const (
+	// A node without evidence of its own adopts a peer's incident that is adoptAfter old.
+	adoptAfter = 5 * time.Second
+
+	// Of two places for one fault, a node accepts the other one at once if that ranks first and explains what it has seen
+	// itself. After yieldAfter it drops the first condition, because the peer would have yielded by then if it could.
+	// After uniteAfter neither can, and both take the union.
+	yieldAfter = 2 * time.Second
+	uniteAfter = 4 * time.Second
+)
 
 // agree processes the incidents that peers report: newer evidence of the same ones, another place for the same fault,
 // and incidents that this node has not seen.
 func (s *State) agree(e *Evidence) {
+	rivals := map[string][]Place{} // by the key of the incident here
+
 	for _, t := range e.Peers {
 		if e.removed(t.Named) || s.onlyCalms(e.Now, t) {
 			continue
@@ -41,6 +52,7 @@ func (s *State) agree(e *Evidence) {
 		for k := range s.Open {
 			if i := &s.Open[k]; !i.resting && i.mayBe(e, t) {
 				disputed = true
+				rivals[i.Key] = append(rivals[i.Key], t.Named)
 				if i.Named.contains(t.Named) {
 					i.alsoKnownAs(key) // the peer may have sent a message under it
 				}
@@ -57,6 +69,8 @@ func (s *State) agree(e *Evidence) {
 			i.learn(e, t)
 		}
 	}
+
+	s.settle(e, rivals)
 }
 
 // own reports whether the incident is a node's report about itself, which is the best evidence.
@@ -142,4 +156,43 @@ func (s *State) faded(now time.Time, t PeerIncident) bool {
 // at the same place must not inherit its cause or its start.
 func (s *State) onlyCalms(now time.Time, t PeerIncident) bool {
 	return now.Sub(t.Warned) > policy.Calm-timeError && s.over(t)
+}
+
+// settle resolves the disputes about the places of incidents. A move can absorb other incidents, so it makes one in a Step.
+// Without it, a failed switch would stay one incident for each node that was alone (TestRestartsOfNodes, "fenced cluster").
+func (s *State) settle(e *Evidence, rivals map[string][]Place) {
+	for k := range s.Open {
+		i := &s.Open[k]
+		if len(rivals[i.Key]) == 0 {
+			i.disputed = time.Time{}
+		} else if i.disputed.IsZero() {
+			i.disputed = e.Now
+		}
+	}
+
+	for k := range s.Open {
+		i := &s.Open[k]
+		if place, ok := i.concede(e.Now, rivals[i.Key]); ok {
+			i.disputed = time.Time{}
+			s.extend(e, i, place, nil)
+			return
+		}
+	}
+}
+
+// concede returns the place that an incident takes now for the sake of agreement, or false if it keeps its own.
+func (i *Incident) concede(now time.Time, rivals []Place) (Place, bool) {
+	lasted := now.Sub(i.disputed)
+	seen := i.seenPaths()
+
+	union := i.Named
+	for _, p := range rivals {
+		peerStays := lasted >= yieldAfter && len(seen) > 0
+		if p.crossesAll(seen) && (p.before(i.Named) || peerStays) {
+			return p, true
+		}
+		union = union.union(p)
+	}
+
+	return union, lasted >= uniteAfter && union.Key() != i.Key
 }

@@ -141,6 +141,7 @@ type Incident struct {
 	renewed   time.Time // when the newest cut of its place began; zero: at Since
 	heldAt    time.Time // when a peer last found that its line costs tokens
 	yielded   time.Time // when the cut began that has taken the incident over from its Line
+	disputed  time.Time // since when a peer has had another place for it; zero: none has
 
 	episodes   []policy.Episode // of this Step
 	endangered time.Time        // when it last divided the cluster, was about to, or let a watchdog count down
