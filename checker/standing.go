@@ -1,6 +1,8 @@
 package checker
 
 import (
+	"cmp"
+
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -64,9 +66,19 @@ type ClusterStatus struct {
 	// Disks has the system disks that are known to have a fault.
 	Disks []NodeDisk `json:"disks,omitempty"`
 
-	// Immediate is the status as it would be if a better state or another action did not have to last for some seconds. It is
-	// nil if there is no difference. Notifications use it, because nothing corrects them a moment later.
-	Immediate *ClusterStatus `json:"-"`
+	// immediate is nil unless the state or the action is only being held: see Immediate.
+	immediate *ClusterStatus
+}
+
+// Immediate returns the status as it would be if a better state or another action did not have to last for some seconds.
+// Notifications use it, because nothing corrects them a moment later.
+func (s *ClusterStatus) Immediate() *ClusterStatus { return cmp.Or(s.immediate, s) }
+
+// KeepImmediate saves the status for Immediate, before the state or the action is replaced by an earlier one.
+func (s *ClusterStatus) KeepImmediate() {
+	if s.immediate == nil {
+		s.immediate = new(*s)
+	}
 }
 
 // Cabling says what else the ports of a node's links carry, and their state.

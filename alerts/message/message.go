@@ -58,9 +58,9 @@ type draft struct {
 func New(n alerts.Notification, full bool) Message {
 	d := draft{Notification: n, full: full, tag: n.Severity.String()}
 	d.Report = cmp.Or(n.Report, &checker.Report{})
-	if s := d.Report.Standing; s != nil && s.Immediate != nil {
+	if s := d.Report.Standing; s != nil && s.Immediate() != s {
 		d.Report = new(*d.Report)
-		d.Report.Standing = s.Immediate
+		d.Report.Standing = s.Immediate()
 	}
 
 	switch {

@@ -26,20 +26,20 @@ type shownStatus struct {
 // hold changes a new status so that it keeps the previous state and action where they still apply. It returns what is shown.
 func (prev shownStatus) hold(now time.Time, s *checker.ClusterStatus) shownStatus {
 	next := shownStatus{state: s.State, action: s.Instruction, stateAt: now, actionAt: now}
-	present := *s
 
 	if isImprovement(prev.state, s) && now.Sub(prev.stateAt) < policy.StatusHolds {
 		next.state, next.stateAt = prev.state, prev.stateAt
+		s.KeepImmediate()
 		markImproving(s, prev.state)
-		s.Immediate, next.action = &present, s.Instruction
+		next.action = s.Instruction
 	}
 
 	// An action belongs to its state, so a new state brings its own action at once. A safe cluster has nothing left to repair.
-	sameAlarm := next.state == prev.state && isAlarming(next.state) && present.State != checker.Safe
+	sameAlarm := next.state == prev.state && isAlarming(next.state) && s.Immediate().State != checker.Safe
 	if sameAlarm && mayOutlast(prev.action, s.Instruction) && now.Sub(prev.actionAt) < policy.StatusHolds {
 		next.action, next.actionAt = prev.action, prev.actionAt
+		s.KeepImmediate()
 		s.Instruction, s.Advice = prev.action, checker.InstructionText(prev.action)
-		s.Immediate = &present
 	}
 
 	return next

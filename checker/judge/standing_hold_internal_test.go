@@ -54,7 +54,7 @@ func TestStatusHoldsStill(t *testing.T) {
 			before, s := shown, statuses[letter]
 			shown = shown.hold(time.Unix(int64(second), 0), &s)
 
-			if immediate := cmp.Or(s.Immediate, &s); immediate.State != statuses[letter].State || immediate.Instruction.Action != statuses[letter].Instruction.Action {
+			if immediate := s.Immediate(); immediate.State != statuses[letter].State || immediate.Instruction.Action != statuses[letter].Instruction.Action {
 				t.Errorf("%s: after %d s, notifications would get %s and %q", name, second, immediate.State, immediate.Instruction.Action)
 			}
 			if second == 0 || shown.state != before.state || shown.action.Action != before.action.Action {
