@@ -144,6 +144,10 @@ const (
 	// PageAfter is the wait of a rate that is urgent. Chosen: a single burst has left the figures by then.
 	PageAfter = 10 * time.Second
 
+	// HAVerdictWithin is how long a page about new packet loss on one of several links waits while HA is armed. Measured: the
+	// page about a link that is too unreliable for HA comes within 12 s, and replaces it.
+	HAVerdictWithin = 15 * time.Second
+
 	// LastSpareAfter is the wait of a link that is down or lossy, if only one other works and HA is armed. Chosen: the
 	// next failure fences nodes, and somebody may be about to restart the second switch.
 	LastSpareAfter = 2 * time.Minute

@@ -113,7 +113,7 @@ var haLink = incident.KindHALink.Traits().Key
 func ofFault(r *checker.Report, i *checker.Incident) checker.Alert {
 	a := r.AlertOf(i)
 	a.Held = a.Held || waitsForOutage(r, i)
-	a.Due, a.Repaired = isDue(r.At, i), i.Verdict.Repaired && i.Verdict.Occurrences().Count <= 1
+	a.Due, a.Repaired = isDue(r.At, i) && !awaitsHAVerdict(r, i), i.Verdict.Repaired && i.Verdict.Occurrences().Count <= 1
 	a.Urgent = i.Traits().Kind == incident.KindForcedQuorum
 	a.Once = i.Traits().Once || i.Verdict.Level == policy.Unusual && !i.Worsens()
 	a.Intermittent = isIntermittent(r, i)
@@ -178,6 +178,15 @@ func detailsOf(i *checker.Incident) []checker.Detail {
 	}
 
 	return all
+}
+
+// awaitsHAVerdict reports whether new packet loss on one of several links may yet turn out to be too much for HA. That page has
+// the command that ends the danger. A page about the loss alone would otherwise arrive a few seconds before it.
+func awaitsHAVerdict(r *checker.Report, i *checker.Incident) bool {
+	armed := r.HA != nil && slices.ContainsFunc(r.HA.Nodes, func(n checker.HANode) bool { return n.Armed == checker.Yes })
+	onOneOfSeveral := len(r.Cluster.Links) > 1 && i.Place.Link != incident.AllLinks
+
+	return armed && onOneOfSeveral && i.Cause.IsLossOrDelay() && r.At.Sub(i.Since) < policy.HAVerdictWithin
 }
 
 // isIntermittent reports whether a fault lets packets pass between its short silences, and has not divided the cluster.

@@ -169,14 +169,9 @@ func TestLossyLinkInUse(t *testing.T) {
 		began := time.Now()
 		w.lose([]uint32{3}, 0.25)
 		w.pass(18 * time.Second)
+		w.expectPage(began, "may be fenced", "link 0 of a3", "The backup link 1 is healthy", "On a3, run", "nft delete table inet quorumwatch_link0")
 
-		// If the loss causes a token timeout before the model of HA has answered, one page about the loss comes first.
-		if pages := w.pages(began); len(pages) == 0 || len(pages) > 2 {
-			w.t.Fatalf("the pages are %q", pages)
-		}
 		sent := w.Sent()
-		w.expectPage(sent[len(sent)-1].Received, "may be fenced", "link 0 of a3", "The backup link 1 is healthy", "On a3, run", "nft delete table inet quorumwatch_link0")
-
 		brief := message.New(sent[len(sent)-1].Notification, false).Text()
 		if !strings.Contains(brief, "On a3, run the command that this prints:\n   quorumwatch status\n") {
 			w.t.Errorf("without addresses, the page is %s", brief)
