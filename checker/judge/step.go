@@ -5,8 +5,8 @@
 //
 //  1. facts reads the Input and the last State.
 //  2. rules turns facts into findings.
-//  3. describe hands the findings to package incident and the danger to package outage, and gives each incident its
-//     figures, words and instruction.
+//  3. track hands the findings to package incident and the danger to package outage. It has package describe give each
+//     incident its figures, its text and its recommended action.
 //  4. This package makes the diagnosis, and puts facts, findings and incidents into the Report.
 //  5. alerting lists what receivers should know of that Report.
 //
@@ -16,9 +16,9 @@ package judge
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/judge/alerting"
-	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
+	"github.com/quorumwatch/quorumwatch/checker/judge/track"
 )
 
 // Step judges in, given the State that the previous Step returned. It is pure: equal arguments give equal results, and
@@ -36,11 +36,11 @@ func Step(prev State, in checker.Input) (State, checker.Report) {
 func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.Report {
 	drafts := rules.Apply(applied, f)
 
-	next.Incidents = describe.StepIncidents(f, &prev.Incidents, drafts, describe.EntryKey(f, &prev.Outage))
-	next.Outage, next.Alarms = describe.StepOutage(f, prev.Outage, prev.Alarms, next.Incidents.Open, f.Now.Sub(prev.Incidents.At))
-	describe.Incidents(f, &prev.Incidents, &next.Incidents, &next.Outage)
+	next.Incidents = track.StepIncidents(f, &prev.Incidents, drafts, track.EntryKey(f, &prev.Outage))
+	next.Outage, next.Alarms = track.StepOutage(f, prev.Outage, prev.Alarms, next.Incidents.Open, f.Now.Sub(prev.Incidents.At))
+	track.FinishIncidents(f, &prev.Incidents, &next.Incidents, &next.Outage)
 
-	conditions, aboutConditions := describe.StepConditions(f, &prev.Conditions, &next.Incidents, &next.Outage, next.Alarms)
+	conditions, aboutConditions := track.StepConditions(f, &prev.Conditions, &next.Incidents, &next.Outage, next.Alarms)
 	next.Conditions = conditions
 
 	findings, held := settleFindings(f, prev.findings, append(drafts, aboutConditions...), next.Incidents.Open)
@@ -49,7 +49,7 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 	report, shared := buildReport(f, &prev.shared, findings, &next.Incidents, &next.Conditions)
 	next.shared = shared
 
-	if next.Outage = describe.FinishOutage(next.Outage, &report); !next.Outage.Since.IsZero() {
+	if next.Outage = track.FinishOutage(next.Outage, &report); !next.Outage.Since.IsZero() {
 		report.Outage = new(next.Outage)
 	}
 	report.Alerts = alerting.List(&report, &f.Danger.Danger, impairedSenders(f))

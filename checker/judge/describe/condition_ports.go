@@ -17,6 +17,9 @@ type nodePort struct {
 	node checker.NodeRef
 }
 
+// NodeID returns the id of the node that has the port.
+func (p nodePort) NodeID() uint32 { return p.node.ID }
+
 func FaultyPorts(f *facts.Facts) (all []nodePort) {
 	for k := range f.Machines {
 		for _, p := range f.Machines[k].Cabling.Faults {

@@ -6,7 +6,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
-	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -20,9 +19,9 @@ type Condition struct {
 	instruction incident.Instruction
 }
 
-// StepConditions opens, continues and ends the incidents of conditions. ofRing has the incidents of paths and hosts. It
-// also returns the findings about the conditions, which are made here because each names its incident.
-func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.State, o *outage.Outage, alarms policy.Alarms) (incident.Conditions, []checker.Finding) {
+// Conditions returns the conditions that hold now, and the findings about them. ofRing has the incidents of paths and hosts. The
+// findings are made here, and not by package rules, because each names its incident.
+func Conditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.State, alarms policy.Alarms) ([]Condition, []checker.Finding) {
 	open := ofRing.Open
 
 	present, findings := deviceConditions(f, prev, open)
@@ -42,38 +41,24 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 	present = append(present, ofHosts...)
 	findings = append(findings, aboutHosts...)
 
-	holding := make([]incident.Condition, len(present))
-	for k := range present {
-		holding[k] = present[k].Condition
+	return present, findings
+}
+
+// PresentCondition sets the text and the recommended action of the incident of a condition that holds.
+func PresentCondition(f *facts.Facts, i *checker.Incident, c *Condition) {
+	c.Account.Fault.Past = pastFault(f, i)
+	describe(i, c.Account)
+	instruct(f, i, onServices(f, c.instruction))
+}
+
+// EndedCondition puts the text of an incident into the past tense, and removes its recommended action. Its condition no longer holds.
+func EndedCondition(f *facts.Facts, i *checker.Incident) {
+	past := pastFault(f, i)
+
+	instruct(f, i, incident.Instruction{Action: incident.ActionNone})
+	if !past.IsZero() {
+		describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})
 	}
-
-	next := prev.Step(f.Now, holding)
-	for k := range next.Open {
-		i := &next.Open[k]
-		mute(f, i)
-		if ofRing := i.Kind == incident.KindHALink || i.Kind == policy.Unstable || i.Kind == incident.KindForcedQuorum; ofRing && o.Open() && i.Warned.Equal(f.Now) {
-			// These conditions are aspects of the open outage. As separate incidents they would page a second time.
-			i.PartOf = o.Key
-		}
-		past := pastFault(f, i)
-
-		if n := slices.IndexFunc(present, func(c Condition) bool { return c.Key == i.Key }); n >= 0 {
-			c := &present[n]
-			i.Course = incident.Lasts
-			c.Account.Fault.Past = past
-			describe(i, c.Account)
-			instruct(f, i, onServices(f, c.instruction))
-			continue
-		}
-
-		i.Course = incident.Over
-		instruct(f, i, incident.Instruction{Action: incident.ActionNone})
-		if !past.IsZero() {
-			describe(i, account{Fault: incident.Fault{Where: pastTarget(f, i), Text: past, Past: past}})
-		}
-	}
-
-	return next, findings
 }
 
 // pastTarget returns the nodes that a condition has affected. This is its last location, unless some nodes had recovered by then.

@@ -29,7 +29,7 @@ func relevanceOf(f *facts.Facts, i *checker.Incident) relevance {
 	costly := happened && (len(i.Lost) > 0 || i.NoQuorum)
 
 	switch {
-	case repaired(f, i), Revived(f, i), facts.LossEnded(f, i):
+	case Repaired(f, i), Revived(f, i), facts.LossEnded(f, i):
 		return alreadyRepaired
 	case happened && i.Severity < checker.Critical:
 		return notCritical

@@ -12,9 +12,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// describeLasting describes the faults that continue after their alerts have ended, with figures for their whole duration. It changes
+// Lasting describes the faults that continue after their alerts have ended, with figures for their whole duration. It changes
 // after in place, unless after is still the list of the previous Step, which published Reports share.
-func describeLasting(f *facts.Facts, before, after []checker.Incident) {
+func Lasting(f *facts.Facts, before, after []checker.Incident) {
 	if facts.SliceIdentity(before) == facts.SliceIdentity(after) {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
+	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -13,7 +14,7 @@ import (
 // a degraded link is likely to bring it back.
 func recoveryClauses(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
 	a := &entry.Alarm
-	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || (staysUrgent(f, entry) && !o.ToldLastLink()) {
+	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || (StaysUrgent(f, entry) && !o.ToldLastLink()) {
 		return nil
 	}
 
@@ -44,4 +45,10 @@ func quorumClause(f *facts.Facts) format.Text {
 	members, missing := facts.GroupOf(f, f.Refs(f.Daemon.Members)), facts.GroupOf(f, facts.NonMembers(f))
 
 	return checker.Statement{Who: facts.SubjectAfter(members, f, missing), Verb: checker.KeepsQuorum}.Text()
+}
+
+// StaysUrgent reports whether an incident is packet loss or congestion on the only working link, and still causes frequent token
+// timeouts.
+func StaysUrgent(f *facts.Facts, i *checker.Incident) bool {
+	return i.Cause.IsLossOrDelay() && i.Verdict.ActiveLevel == policy.Urgent && f.FaultyLastLink
 }

@@ -15,30 +15,6 @@ import (
 
 // This file describes the fencing in an outage.
 
-// withoutFenced removes the symptoms that only show that a fenced node is rebooting. This applies to nodes that were fenced because of
-// a degraded link, and to those on this side of a network partition. Their symptoms would otherwise open a second incident for the
-// same fault.
-func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
-	symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool { return x.Cause <= incident.Cut && f.Reboots(x.Path) })
-
-	for k := range f.Resets {
-		r := &f.Resets[k]
-		cut := prev.Open.Holder(&r.Reset)
-		if cut == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
-			continue
-		}
-
-		onThisSide := cut.Cause == incident.Cut && !f.Daemon.Quorate() && !cut.Place.Separates(f.Local.ID, r.Node)
-		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
-			isEffect := onThisSide && !cut.Place.Separates(x.Path.A, x.Path.B)
-
-			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
-		})
-	}
-
-	return symptoms
-}
-
 // FenceClauses says who was fenced and when, and then what has become of their guests, if they had any.
 func FenceClauses(f *facts.Facts, fences []outage.Reset) []format.Text {
 	if len(fences) == 0 {

@@ -47,11 +47,11 @@ func (desc Describer) step(i *checker.Incident, paths incident.Target) incident.
 	case i == DepartureIncident(f, desc.Open):
 		// Members are missing because their Corosync has stopped, so the paths need no repair.
 		return desc.inTime(i, bringBack(f, facts.NonMembers(f), false))
-	case badLinkRemains && (repaired(f, i) || facts.CutEnded(f, i)):
+	case badLinkRemains && (Repaired(f, i) || facts.CutEnded(f, i)):
 		// The fenced nodes answer again only because they have rebooted. The link that got them fenced is still unreliable, and could
 		// do so again.
 		return workOn(f, pathActions[incident.Loss], pathTarget(f, badPath), desc.Open)
-	case lasts && repaired(f, i), divides && facts.CutEnded(f, i):
+	case lasts && Repaired(f, i), divides && facts.CutEnded(f, i):
 		return afterRepair(f)
 	case divides:
 		return desc.inTime(i, desc.splitStep(i, paths))

@@ -9,6 +9,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 )
 
+// SameCutWithin is how far apart two agents may date the beginning of one network partition.
+const SameCutWithin = 5 * time.Second
+
 // splitStep returns the action for a fault that partitions the cluster. The nodes that this side has lost may be running with quorum,
 // so it never advises removing them or lowering the expected votes.
 func (desc Describer) splitStep(i *checker.Incident, paths incident.Target) incident.Instruction {
@@ -122,7 +125,7 @@ func lostAtOnce(f *facts.Facts, nodes []checker.NodeRef) bool {
 	}
 	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
 
-	return len(times) < 2 || times[0].Sub(times[1]) <= sameCutWithin
+	return len(times) < 2 || times[0].Sub(times[1]) <= SameCutWithin
 }
 
 // lacksDecidingVote reports whether no side has quorum, and this one would have it with the vote of the quorum device,

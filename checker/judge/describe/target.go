@@ -134,7 +134,7 @@ func ownSide(f *facts.Facts, i *checker.Incident) []checker.NodeRef {
 	switch {
 	case i.Place.Link != incident.AllLinks, i.Cause.IsLossOrDelay() && !i.Silent:
 		return nil
-	case i.Cause == incident.Cut && Divides(f, i) && f.Split.Transitive && spansPlace(f, i) && !repaired(f, i):
+	case i.Cause == incident.Cut && Divides(f, i) && f.Split.Transitive && spansPlace(f, i) && !Repaired(f, i):
 		return f.Split.Partitions[0].Nodes
 	case !i.Place.Inside || !i.Place.Has(f.Local.ID):
 		return nil

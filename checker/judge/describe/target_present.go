@@ -151,8 +151,8 @@ func spansPlace(f *facts.Facts, i *checker.Incident) bool {
 	})
 }
 
-// repaired reports whether all paths of an incident that has partitioned the cluster carry packets again.
-func repaired(f *facts.Facts, i *checker.Incident) bool {
+// Repaired reports whether all paths of an incident that has partitioned the cluster carry packets again.
+func Repaired(f *facts.Facts, i *checker.Incident) bool {
 	if i.Split.IsZero() && !i.NoQuorum && f.Daemon.Fresh {
 		return false
 	}

@@ -1,4 +1,4 @@
-package describe
+package track
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
@@ -70,7 +71,7 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	}, alarms)
 
 	entry.StoreAlarm(f.Now, entry.Alarm.After(&o))
-	o.Summary = FenceClauses(f, o.Fences)
+	o.Summary = describe.FenceClauses(f, o.Fences)
 
 	return o, alarms
 }
@@ -99,7 +100,7 @@ func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident)
 
 // explanation returns what the incidents say about the danger. cause may be nil.
 func explanation(f *facts.Facts, o *outage.Outage, open incident.Open, entry, cause *checker.Incident) outage.Cause {
-	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: staysUrgent(f, entry)}
+	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: describe.StaysUrgent(f, entry)}
 	c.LastLink = slices.Contains(o.Keys, incident.KindHALink.Traits().Key)
 	if cause != nil {
 		c.Since = cause.Began()
@@ -110,12 +111,6 @@ func explanation(f *facts.Facts, o *outage.Outage, open incident.Open, entry, ca
 
 func hostsStall(open []checker.Incident) bool {
 	return slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Cause == incident.Stall && i.Severity >= checker.Warning })
-}
-
-// staysUrgent reports whether an incident is packet loss or congestion on the only working link, and still causes frequent token
-// timeouts.
-func staysUrgent(f *facts.Facts, i *checker.Incident) bool {
-	return i.Cause.IsLossOrDelay() && i.Verdict.ActiveLevel == policy.Urgent && f.FaultyLastLink
 }
 
 // storeResets stores each watchdog countdown in the incident that already holds it. A new countdown goes to entry, which may be nil.

@@ -1,8 +1,9 @@
-package describe
+package track
 
 import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 )
 
@@ -10,7 +11,7 @@ import (
 func faultCourse(f *facts.Facts, i *checker.Incident) incident.Course {
 	// The symptoms of a fault fade for some seconds after its repair. A ring that only has to form again shows the repair earlier.
 	endedWithCut := i.Cause.IsLossOrDelay() && !i.Silent && facts.AwaitsRing(f)
-	isRepaired := repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
+	isRepaired := describe.Repaired(f, i) || facts.CutEnded(f, i) || endedWithCut
 
 	switch {
 	case facts.FaultLasts(f, i) && !isRepaired:

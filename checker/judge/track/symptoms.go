@@ -1,78 +1,17 @@
-package describe
+package track
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/judge/rules"
-	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
-
-// StepIncidents turns the findings of this instant and the peers' bulletins into incidents. entry is the result of EntryKey.
-func StepIncidents(f *facts.Facts, prev *incident.State, drafts []checker.Finding, entry string) incident.State {
-	e := facts.Evidence(f, prev.Open)
-	e.Symptoms, e.Entry = withLastSeen(f, prev.Open, withoutFenced(f, prev, symptoms(f, drafts))), entry
-
-	return prev.Step(e)
-}
-
-// Incidents adds the figures, the text and the recommended action to each incident of this Step.
-func Incidents(f *facts.Facts, prev, next *incident.State, o *outage.Outage) {
-	for k := range next.Open { // The text of one incident may depend on the course of another.
-		next.Open[k].Course = faultCourse(f, &next.Open[k])
-	}
-
-	desc := Describer{f, next.Open}
-	for k := range next.Open {
-		i := &next.Open[k]
-		if !i.Removed.IsZero() {
-			describe(i, desc.withResets(i, removedAccount(f, i)))
-			instruct(f, i, incident.Instruction{Action: incident.ActionNone})
-			continue
-		}
-
-		updateQueue(f, i)
-		noteStall(f, i)
-		where := markUncertainEnd(f, i, pathsTarget(f, i))
-		if ofOtherFault := f.Split != nil && !facts.FaultLasts(f, i); ofOtherFault && i.Fault.Where.Kind != "" {
-			// This fault has ended, so the present partition belongs to another one and must not change the location.
-			where = i.Fault.Where
-		}
-		updateFigure(f, i, where)
-		describe(i, desc.withResets(i, desc.account(i, where)))
-		instruct(f, i, desc.step(i, where))
-		mute(f, i)
-		releasePart(f, o, i, next.Open)
-		noteSplit(f, i, next.Open)
-
-		if i.Alarm.Raised() {
-			noteOtherSide(f, i, next.Open)
-			i.Result.Cost, i.Alarm.Summary = impactClauses(f, i), recoveryClauses(f, o, i)
-		}
-	}
-	describeLasting(f, prev.Past, next.Past)
-}
-
-// noteSplit records the start of the first network partition that an incident has caused, in the incident and in the entry of its
-// outage.
-func noteSplit(f *facts.Facts, i *checker.Incident, open incident.Open) {
-	if !i.Split.IsZero() || len(i.Lost) == 0 || !Divides(f, i) || !f.Split.Happened {
-		return
-	}
-
-	i.Split = f.Split.Since
-	if entry := open.WithKey(i.PartOf); entry != nil {
-		entry.Split = cmp.Or(entry.Split, i.Split)
-	}
-}
 
 // symptoms returns all present faults: the findings about paths and hosts here, and what the peers report of theirs.
 func symptoms(f *facts.Facts, drafts []checker.Finding) []incident.Symptom {
@@ -189,26 +128,56 @@ func mayLackCorosync(f *facts.Facts, node uint32) bool {
 	return f.In.Status.Daemon == corosync.DaemonStopped
 }
 
-// IncidentOf returns the key of the incident that a finding belongs to, or "".
-func (desc Describer) IncidentOf(found *checker.Finding, e *checker.Entry) string {
-	var ring string
-	var newest time.Time
-	worst := checker.OK
-	for k := range desc.Open {
-		i := &desc.Open[k]
-		if i.Place.Concerns(found.Path) && (i.Severity >= checker.Warning || found.Cause == incident.Unknown || !i.Resting()) {
-			return i.Key
+// withoutFenced removes the symptoms that only show that a fenced node is rebooting. This applies to nodes that were fenced because of
+// a degraded link, and to those on this side of a network partition. Their symptoms would otherwise open a second incident for the
+// same fault.
+func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
+	symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool { return x.Cause <= incident.Cut && f.Reboots(x.Path) })
+
+	for k := range f.Resets {
+		r := &f.Resets[k]
+		cut := prev.Open.Holder(&r.Reset)
+		if cut == nil || r.Node == f.Local.ID || !r.Silenced(f.Now) {
+			continue
 		}
-		if i.Severity >= checker.Warning && (i.Severity > worst || (i.Severity == worst && i.Since.After(newest))) {
-			ring, worst, newest = i.Key, i.Severity, i.Since
-		}
+
+		onThisSide := cut.Cause == incident.Cut && !f.Daemon.Quorate() && !cut.Place.Separates(f.Local.ID, r.Node)
+		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
+			isEffect := onThisSide && !cut.Place.Separates(x.Path.A, x.Path.B)
+
+			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
+		})
 	}
-	if e.Ring || (len(desc.Danger.Threats) > 0 && slices.Contains(ofMissingNodes, found.Code)) {
-		return ring
-	}
-	return ""
+
+	return symptoms
 }
 
-// ofMissingNodes has the findings that belong to the worst incident while the cluster is in danger, whichever incident has their
-// paths.
-var ofMissingNodes = []string{checker.CodeFence, checker.CodePeerCut, checker.CodeMemberMissing}
+// withLastSeen adds a symptom for each path whose last measurement had a fault, unless the path has a symptom of its own now.
+// While paths cannot be measured, as when an agent has stopped, the missing symptoms would otherwise look like a repair.
+func withLastSeen(f *facts.Facts, open incident.Open, present []incident.Symptom) []incident.Symptom {
+	var shown map[incident.Path]bool
+
+	for k := range f.LastSeen {
+		l := &f.LastSeen[k]
+
+		// After a partition, its incident reports the older fault until that has been measured again: see describe.LossOutlastsCut.
+		if !l.Outdated() || (!l.Unmeasured && l.HadPartition(open)) {
+			continue
+		}
+
+		if shown == nil {
+			shown = map[incident.Path]bool{}
+			for _, x := range present {
+				shown[x.Path] = shown[x.Path] || (x.Severity >= checker.Warning && x.Cause != incident.Knet)
+			}
+		}
+		for _, p := range l.Paths {
+			if !shown[p] {
+				past := &incident.PastVerdict{Kind: l.Kind, Level: l.Level}
+				present = append(present, incident.Symptom{Cause: l.Cause, Severity: checker.Warning, Path: p, Loss: l.Loss, Past: past})
+			}
+		}
+	}
+
+	return slices.Clip(present)
+}

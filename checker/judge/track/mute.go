@@ -1,4 +1,4 @@
-package describe
+package track
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -23,8 +24,8 @@ func mute(f *facts.Facts, i *checker.Incident) {
 func faultyParts(f *facts.Facts, kind incident.Kind, ofHA incident.HAFault) (parts []string) {
 	switch kind {
 	case incident.KindPort:
-		for _, p := range FaultyPorts(f) {
-			parts = append(parts, fmt.Sprintf("port %s of node %d", p.Port, p.node.ID))
+		for _, p := range describe.FaultyPorts(f) {
+			parts = append(parts, fmt.Sprintf("port %s of node %d", p.Port, p.NodeID()))
 		}
 	case incident.KindDisk:
 		// The incident names only the nodes with the worst fault, so list all faulty disks here.
@@ -50,7 +51,7 @@ func faultyParts(f *facts.Facts, kind incident.Kind, ofHA incident.HAFault) (par
 		}
 	}
 
-	for _, w := range StuckWaits(f, ofHA) {
+	for _, w := range describe.StuckWaits(f, ofHA) {
 		if w.Guest != "" {
 			parts = append(parts, "guest "+w.Guest)
 		}
@@ -92,7 +93,7 @@ func whyMuted(f *facts.Facts, i *checker.Incident) (why, by string) {
 // keepsRingReforming reports whether an incident prevents a stable membership. That endangers all nodes, so planned work on one node
 // must not mute it.
 func keepsRingReforming(f *facts.Facts, i *checker.Incident) bool {
-	return (Divides(f, i) && !f.Split.Transitive) || (f.Ring.Unsettled && i.TokenLosses > 0)
+	return (describe.Divides(f, i) && !f.Split.Transitive) || (f.Ring.Unsettled && i.TokenLosses > 0)
 }
 
 // isPlanned reports whether a node is being shut down or rebooted, or is in maintenance and has no guests. An LRM writes the mode
