@@ -11,54 +11,59 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// ledger compares the alerts of the judge with what one receiver was sent. It has no clock, makes no calls and judges nothing.
+// ledger compares the current alerts with what one receiver was sent, and derives the notifications that are due. It has no clock,
+// makes no calls and does not evaluate the cluster.
+//
+// Throughout this package, the "name" of an alert is the key under which the receiver knows it. That can differ from the present key
+// of its incident: see names.go.
 type ledger struct {
 	Memory
-	config  Config
-	id      uint32             // of the receiver
-	node    uint32             // id of this node
-	began   time.Time          // time of the first update
-	updated time.Time          // time of the last one, or of the end of the last call
-	woke    time.Time          // when this agent last went on after it had stood still
-	open    map[string]bool    // keys of open alerts
-	behind  map[string]bool    // keys of alerts whose last message another node has missed
-	due     map[string]*due    // by the key used in the messages to the receiver
-	said    map[string]content // of this node's last message, by the same key
-	closed  map[string]closing // by the same key
-	hold    time.Time          // the receiver asked for no calls until then
-	failing bool               // the last call failed
-	changed bool               // Memory has to be saved
+	config       Config
+	id           uint32             // of the receiver
+	node         uint32             // id of this node
+	began        time.Time          // time of the first update
+	updated      time.Time          // time of the last update, or of the end of the last call to the receiver
+	resumedAt    time.Time          // when this agent last resumed after a stall
+	open         map[string]bool    // names and keys of the open alerts
+	behind       map[string]bool    // names of alerts whose last notification a peer has missed
+	due          map[string]*due    // by name
+	lastContent  map[string]content // what this node's last notification contained, by name
+	closed       map[string]closing // alerts that another node has closed while they are open here, by name
+	blockedUntil time.Time          // the receiver asked for no calls until then
+	failing      bool               // the last call failed
+	changed      bool               // Memory has to be saved
 }
 
-// due is a message that the receiver should get.
+// due is a notification that the receiver should get, with the state of the attempts to send it.
 type due struct {
 	Notification
-	alert   checker.Alert
-	to      []uint32  // the nodes at which it is due, too; empty: all
-	name    string    // key of the alert in the messages to the receiver
-	by      uint32    // node that sent the last message about it
-	since   time.Time // when it became due here
-	fails   int
-	refused int       // calls that failed for a permanent reason
-	after   time.Time // earliest time of the next call
-	claimed time.Time // when this node announced that it will send it
-	yielded time.Time // when this node began to wait for another one that announced it
+	alert        checker.Alert
+	to           []uint32  // the nodes that have the same notification to send; empty: all
+	name         string    // key under which the receiver knows the alert
+	by           uint32    // node that sent the last notification about the alert
+	since        time.Time // when the notification became due here
+	fails        int
+	refused      int       // calls that failed for a permanent reason
+	after        time.Time // earliest time of the next call
+	claimed      time.Time // when this node announced to its peers that it will send the notification
+	waitingSince time.Time // when this node began to wait for a peer that announced the same
 }
 
-// content is what a message has told.
+// content is what a sent notification contained.
 type content struct {
-	at      time.Time // of its Report. A slow receiver accepts it much later.
+	at      time.Time // of its Report, not of its delivery: a slow receiver accepts a notification much later
 	details []checker.Detail
 }
 
-// update determines which messages are due.
+// update determines which notifications are due.
 func (l *ledger) update(now time.Time, s Input) {
 	l.began = cmp.Or(l.began, now)
 	if l.Begun.IsZero() {
 		l.Begun, l.changed = now, true
 	}
 	if !l.updated.IsZero() && now.Sub(l.updated) > policy.StoodStill {
-		l.woke = now
+		// The agent has stalled, and has missed what its peers sent meanwhile. turn waits for their bulletins.
+		l.resumedAt = now
 	}
 	l.updated, l.node = now, s.Report.Node.ID
 	l.learn(now, s.Peers)
@@ -73,26 +78,29 @@ func (l *ledger) update(now time.Time, s Input) {
 	l.forget(now)
 }
 
-// passes reports whether a message may be sent. Nothing is lost here: what is held back is still a difference between the
-// present and what was told, and is due again as soon as it may pass.
+// passes reports whether a notification may be sent now. A notification that is held back is not lost: it remains a difference
+// between the alerts and the ledger, and is due again in the next update.
 func (l *ledger) passes(now time.Time, m *due, list *checker.Alerts) bool {
 	if list.GoodNewsWaits && (m.Status == Resolved || m.Reason == Eased) {
+		// The cluster is in danger. A reader would take the recovery of one fault for the recovery of the cluster.
 		return false
 	}
 
-	// A receiver that combines the messages of all nodes needs them as a steady stream.
+	// A receiver that deduplicates the notifications of all nodes, such as Alertmanager, resolves an alert when they stop. It is
+	// therefore exempt from the rate limit.
 	return l.config.Everyone || m.unlimited() || !l.Budget.Spent(now)
 }
 
-// unlimited reports whether the message is bad news of an urgent alert.
+// unlimited reports whether the notification is exempt from the rate limit: it opens or escalates an urgent alert, or reports the
+// result of a network partition or the restart of guests.
 func (m *due) unlimited() bool {
-	news := m.Reason == New || m.Reason == Worse || m.Result || m.Phase == outage.PhaseRestarted || m.Restarted
+	important := m.Reason == New || m.Reason == Worse || m.Result || m.Phase == outage.PhaseRestarted || m.Restarted
 
-	return m.alert.Urgent && m.Status == Firing && news
+	return m.alert.Urgent && m.Status == Firing && important
 }
 
-// complete fills in what is the same for all reasons. The message continues the one that was due before, which may be nil,
-// unless it is another kind of news.
+// complete fills in the fields that do not depend on the Reason. before is the notification that was due for the same alert in the
+// last update, or nil.
 func (l *ledger) complete(now time.Time, m due, before *due, s Input) *due {
 	r, e := s.Report, l.Sent[m.name]
 
@@ -104,11 +112,15 @@ func (l *ledger) complete(now time.Time, m due, before *due, s Input) *due {
 
 	m.Incident, m.Outage = *m.alert.Incident, m.alert.Outage
 	m.Worst, m.Since, m.by = max(m.alert.Worst, m.Severity), m.Incident.Since, e.By
-	if !e.Over { // Otherwise they belong to an earlier incident at the same place.
+	if !e.Over {
+		// Only an open alert is continued. The severity and the thread of a closed entry belong to an earlier incident with this
+		// key.
 		m.Previous, m.Thread = e.Severity, e.Thread
 	}
 
 	if before == nil || m.Severity > before.Severity || m.Status != before.Status || m.Clear() != before.Clear() {
+		// An escalation, an end or an all-clear is a new notification, with a new backoff and a new wait for its turn. Any other
+		// change only refreshes the content, or these timers would restart in every update.
 		before = &due{since: now}
 	}
 	before.Notification, before.alert, before.to, before.name, before.by = m.Notification, m.alert, m.to, m.name, m.by
@@ -116,13 +128,16 @@ func (l *ledger) complete(now time.Time, m due, before *due, s Input) *due {
 	return before
 }
 
-// next returns the message to send now; nil if there is none, or another node will send it. Messages with the fewest failed calls come
-// first, so that one the receiver never accepts does not delay the others, and then the most urgent.
+// next returns the notification to send now, or nil if there is none or another node will send it. Notifications with the fewest
+// failed calls come first, so that a notification which the receiver never accepts does not block the others. Among equals, the most
+// urgent comes first.
 func (l *ledger) next(now time.Time, s Input) *due {
 	var best *due
 	for _, name := range slices.Sorted(maps.Keys(l.due)) {
 		m := l.due[name]
-		if now.Before(m.after) || !m.urgent() && now.Before(l.hold) || !l.turn(now, m, s) {
+		backingOff := now.Before(m.after)
+		throttled := !m.urgent() && now.Before(l.blockedUntil) // A Retry-After for another alert must not delay a critical one.
+		if backingOff || throttled || !l.turn(now, m, s) {
 			continue
 		}
 		if best == nil || cmp.Or(cmp.Compare(best.fails, m.fails), cmp.Compare(m.rank(), best.rank())) > 0 {
@@ -135,7 +150,7 @@ func (l *ledger) next(now time.Time, s Input) *due {
 	return best
 }
 
-// urgent reports whether the message is about an open critical incident.
+// urgent reports whether the notification is about an open critical incident.
 func (m *due) urgent() bool { return m.Status == Firing && m.Severity == checker.Critical }
 
 // rank orders by urgency: by severity, and open incidents before those that have ended.
@@ -146,42 +161,45 @@ func (m *due) rank() int {
 	return 2*int(m.Severity) + 1
 }
 
-// delivered records a message that was accepted.
+// delivered records a notification that the receiver has accepted, and counts it against the rate limit.
 func (l *ledger) delivered(now time.Time, m due, r Receipt) {
 	if !l.config.Everyone && !m.unlimited() {
 		l.Budget = l.Budget.After(now)
 	}
-	l.told(now, m, r)
+	l.recordSent(now, m, r)
 }
 
-// told records a message that the receiver has, or does not want.
-func (l *ledger) told(now time.Time, m due, r Receipt) {
+// recordSent records a notification that the receiver has accepted or declined, so that no node sends it again.
+func (l *ledger) recordSent(now time.Time, m due, r Receipt) {
 	e := Entry{
 		Severity: m.Severity, Over: m.Status == Resolved, Cause: m.Incident.Cause, Title: m.Incident.Fault.Text, Past: m.Incident.Fault.Past,
 		Since: m.Since, By: l.node, Thread: cmp.Or(m.Thread, r.Thread), HandedOver: r.HandedOver,
 		Phase: m.Phase,
 	}
 	if m.Late() && r.Open {
+		// The receiver had to open an alert in order to report an incident that has already ended. Record that alert as open, so
+		// that aboutEnded closes it later.
 		e.Severity, e.Over, e.Lingers = checker.Critical, false, true
 	}
 	l.note(now, m.name, e)
 
-	if l.said == nil {
-		l.said = map[string]content{}
+	if l.lastContent == nil {
+		l.lastContent = map[string]content{}
 	}
-	l.said[m.name] = content{m.At, m.alert.Details}
+	l.lastContent[m.name] = content{m.At, m.alert.Details}
 
 	delete(l.due, m.name)
-	if l.failing { // the receiver answers again
+	if l.failing {
+		// The receiver works again, so the other notifications need not wait for the rest of their backoff.
 		for _, other := range l.due {
 			other.after = time.Time{}
 		}
 	}
-	l.failing, l.hold, l.updated = false, time.Time{}, now
+	l.failing, l.blockedUntil, l.updated = false, time.Time{}, now
 }
 
-// unconfirmed returns since when an open critical incident has had no message whose delivery was confirmed, and
-// whether every such incident was at least handed over. The time is zero if there is no such incident.
+// unconfirmed returns since when an open critical incident has lacked a confirmed delivery, or the zero time if none does.
+// handedOver is true if the notifications about all such incidents were at least handed over.
 func (l *ledger) unconfirmed() (since time.Time, handedOver bool) {
 	handedOver = true
 	note := func(t time.Time) {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Notification is a message about one incident.
+// Notification is what a receiver is sent about one incident or outage.
 type Notification struct {
 	Key      string // of the incident, the same from New to Resolved
 	Status   Status
@@ -27,39 +27,40 @@ type Notification struct {
 	// Previous is the severity of the alert that the receiver has open under this Key; OK if there is none.
 	Previous checker.Severity
 
-	// Unheard means that the incident became critical after the receiver's last message about it, and has ended since.
+	// Unheard means that the incident became critical after the receiver's last notification about it, and has ended since.
 	Unheard bool
 
-	// Result means that the message tells what a cut has come to on this side. If Reason is Repeat, that is no worse
-	// than the warning said, and need not ring again.
+	// Result means that the notification reports whether this side of a network partition has kept quorum. If Reason is Repeat, the
+	// result is no worse than was predicted, and need not page again.
 	Result bool
 
-	// Reunited is true if the message reports the end of a split, or of the danger of one, whose fault goes on.
+	// Reunited is true if a network partition, or the threat of one, has ended while its fault continues.
 	Reunited bool
 
-	// Restarted is true if the message tells, after the end of the danger, what HA has done about the guests of fenced nodes.
+	// Restarted is true if the notification reports, after the all-clear, what HA has done with the guests of fenced nodes.
 	Restarted bool
 
-	// Phase is the news of a message about an outage, and Outage that outage. Incident is then the one that shows the news.
+	// Phase is the phase that a notification about an outage reports, and Outage is that outage. Incident is then the incident that
+	// best describes the phase.
 	Phase  outage.Phase
 	Outage *outage.Outage
 }
 
-// Clear reports whether the message says that the danger is over, while its incident stays open for the calm period.
+// Clear reports whether the notification is an all-clear: the danger is over, but the incident stays open for its recovery period.
 func (n Notification) Clear() bool {
-	calms := n.Reason == Update || n.Reason == Repeat
+	noEscalation := n.Reason == Update || n.Reason == Repeat
 
-	return n.Status == Firing && calms && len(n.Incident.Alarm.Summary) > 0 && n.Severity == checker.Critical
+	return n.Status == Firing && noEscalation && len(n.Incident.Alarm.Summary) > 0 && n.Severity == checker.Critical
 }
 
-// Quiet reports whether the message is no worse than the page before it, so that it need not ring.
+// Quiet reports whether the notification is no worse than the previous page, so that it need not wake anybody.
 func (n Notification) Quiet() bool {
-	confirms := n.Result && n.Reason == Repeat || n.Phase == outage.PhaseRestarted && n.Reason == Update
+	confirms := (n.Result && n.Reason == Repeat) || (n.Phase == outage.PhaseRestarted && n.Reason == Update)
 
 	return confirms || n.Clear() || n.Reunited
 }
 
-// Flaps reports whether the message says that faults come and go. Their next returns are told only if they last.
+// Flaps reports whether the notification says that the cluster is unstable. Further faults are then reported only if they last.
 func (n Notification) Flaps() bool { return n.Status == Firing && n.Incident.Kind == policy.Unstable }
 
 // Late reports whether the incident has ended, and the receiver never heard that it was critical. A receiver that
@@ -94,13 +95,13 @@ type Reason int
 
 // The reasons.
 const (
-	New      Reason = iota // the receiver has no message about it yet. If Resolved: it was critical while the receiver was unreachable
+	New      Reason = iota // the first notification. If Resolved: the incident was critical while the receiver was unreachable
 	Worse                  // it became more severe
 	NewCause               // it is still open after the repeat interval, with another cause
-	Repeat                 // it is still open after the repeat interval, or a cut has come to a result that is no worse than its warning
+	Repeat                 // a reminder after the repeat interval, or the result of a network partition that is no worse than predicted
 	Over                   // it has ended
 	Eased                  // it has been less severe for a while
-	Update                 // the fault has turned out to be another than the last message said, and so has the instruction; or a setting has helped; or the danger is over
+	Update                 // the cause, the location or the mitigation differs from the last notification, or the danger is over
 )
 
 var reasonNames = []string{New: "new", Worse: "worse", NewCause: "cause", Repeat: "repeat", Over: "over", Eased: "eased", Update: "update"}

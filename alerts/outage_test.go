@@ -75,7 +75,7 @@ func TestOneAllClear(t *testing.T) {
 	} {
 		l := ledger{Memory: Memory{Sent: map[string]Entry{"2": page, "3": c.other}}, config: Config{SendResolved: true}, node: 1}
 
-		if due := l.untold(recovered, "2", page) != nil; due != c.due {
+		if due := l.unsentUpdate(recovered, "2", page) != nil; due != c.due {
 			t.Errorf("%s: an all-clear is due: %v", name, due)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// Receiver sends the messages for its Notifier.
+// Receiver sends the notifications for its Notifier.
 type Receiver struct {
 	config   Config
 	wake     chan struct{} // signals a new Input
@@ -34,24 +34,24 @@ type Config struct {
 	MinSeverity  checker.Severity      // lowest severity that an incident must have reached
 	SendResolved bool                  // also send the end of incidents
 	Repeat       time.Duration         // after which an open incident is sent again; 0: never
-	Everyone     bool                  // the receiver gets the messages of all nodes, and combines them; otherwise one agent sends for all
+	Everyone     bool                  // the receiver gets the notifications of all nodes, and combines them; otherwise one agent sends for all
 	Load         func(v *Memory) error // reads the saved Memory; leaves v unchanged if there is none
 	Save         func(v Memory) error  // saves v across restarts, as JSON
 	Log          zerolog.Logger
 }
 
-// Input is the data from which messages are derived.
+// Input is the data from which notifications are derived.
 type Input struct {
 	Report *checker.Report
 	Peers  []checker.PeerView // the latest bulletins of the other agents
 
-	// Cluster replaces the Report's name of the cluster in messages, but not in their keys; nil: it stays.
+	// Cluster replaces the Report's name of the cluster in notifications, but not in their keys; nil: it stays.
 	Cluster *string
 }
 
 // Stats are counters of one receiver.
 type Stats struct {
-	Pending   int    // messages due for the receiver, from any node
+	Pending   int    // notifications due for the receiver, from any node
 	Delivered uint64 // by this node since the start
 	Failed    uint64 // failed calls, each of which is retried
 
@@ -99,7 +99,7 @@ func (r *Receiver) Stats() Stats {
 	return s
 }
 
-// Run sends messages until ctx ends.
+// Run sends notifications until ctx ends.
 func (r *Receiver) Run(ctx context.Context) {
 	r.load()
 	saved := make(chan struct{})
@@ -144,7 +144,7 @@ func (r *Receiver) load() {
 	r.show(time.Now())
 }
 
-// next returns the message to send now, if there is one.
+// next returns the notification to send now, if there is one.
 func (r *Receiver) next(now time.Time) (due, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,16 +191,16 @@ func (r *Receiver) send(ctx context.Context, d due) {
 	}
 }
 
-// decliner is a Notifier that does not want every message.
+// decliner is a Notifier that does not want every notification.
 type decliner interface{ Declines(Notification) bool }
 
-// skip notes a message that the receiver does not want as told, so that no node sends it. It counts as no delivery.
+// skip records a notification that the receiver does not want as sent, so that no node sends it. It does not count as a delivery.
 func (r *Receiver) skip(now time.Time, d due) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer r.show(now)
 
-	r.ledger.told(now, d, Receipt{})
+	r.ledger.recordSent(now, d, Receipt{})
 }
 
 // record notes the result of a call.
@@ -210,7 +210,7 @@ func (r *Receiver) record(now time.Time, d due, receipt Receipt, err error) {
 	defer r.show(now)
 
 	if receipt.Skipped {
-		r.ledger.told(now, d, receipt)
+		r.ledger.recordSent(now, d, receipt)
 		return
 	}
 
@@ -250,7 +250,7 @@ func (r *Receiver) queueSave() {
 	r.memories <- m
 }
 
-// save saves each Memory, and retries until it succeeds. A disk that hangs or is full delays no message.
+// save saves each Memory, and retries until it succeeds. A disk that hangs or is full delays no notification.
 func (r *Receiver) save() {
 	var m Memory
 	var again <-chan time.Time // nil: m is saved

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The pauses after failed calls about one alert double from the first to the longest.
+// The backoff after failed calls for one alert doubles from firstPause up to a maximum.
 const (
 	firstPause       = time.Second
 	maxPause         = 5 * time.Minute // also the longest Retry-After that is honored
@@ -16,9 +16,10 @@ const (
 func (l *ledger) failed(now time.Time, m due, err error) {
 	asked := retryAfter(err)
 	l.failing, l.updated = true, now
-	l.hold = now.Add(min(asked, maxPause))
+	l.blockedUntil = now.Add(min(asked, maxPause))
 	current := l.due[m.name]
-	if current == nil || current.since != m.since { // another message is due by now
+	if current == nil || current.since != m.since {
+		// Another notification has become due for this alert, and does not inherit the backoff.
 		return
 	}
 	limit := maxPause
@@ -28,11 +29,14 @@ func (l *ledger) failed(now time.Time, m due, err error) {
 	if permanent(err) {
 		current.refused++
 	}
-	if current.refused > 1 { // a single refusal may come from a proxy whose service restarts
+	if current.refused > 1 {
+		// Somebody has to correct the configuration, so early retries are useless. A single refusal is not proof: it may come from a
+		// proxy whose service is restarting.
 		asked = limit
 	}
 	current.after = now.Add(min(max(firstPause<<min(current.fails, 20), asked), limit))
 	current.fails++
+	// Withdraw the claim, so that a peer that can reach the receiver takes over.
 	current.claimed = time.Time{}
 }
 

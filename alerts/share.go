@@ -12,9 +12,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file exchanges with the other agents what a receiver was sent.
+// This file exchanges the entries of the ledger with the other agents, as notices in the bulletins, so that only one agent sends
+// each notification.
 
-// learn records the messages that other nodes have sent.
+// learn records the notifications that other nodes have sent. For each alert the highest stamp wins, and among equal stamps the
+// lowest node id, so that all ledgers converge.
 func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 	if l.config.Everyone {
 		return
@@ -28,17 +30,24 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 				l.behind[n.Incident] = true
 			}
 			sameMessage := n.Receiver == l.id && n.Stamp == e.Stamp && n.By == e.By
-			if sameMessage && e.Thread == "" && n.Thread != "" { // it did not fit into an earlier bulletin
+			if sameMessage && e.Thread == "" && n.Thread != "" {
+				// The thread id did not fit into the earlier bulletin that brought this notice.
 				e.Thread = n.Thread
 				l.keep(n.Incident, e)
 			}
-			if n.Receiver != l.id || n.By == 0 || n.Stamp < e.Stamp || n.Stamp == e.Stamp && n.By >= e.By || n.Stamp > uint32(now.Add(policy.MissedFor).Unix()) {
+
+			onlyClaim := n.By == 0
+			notNewer := n.Stamp < e.Stamp || (n.Stamp == e.Stamp && n.By >= e.By)
+			farInFuture := n.Stamp > uint32(now.Add(policy.MissedFor).Unix()) // It would win against all later notifications.
+			if n.Receiver != l.id || onlyClaim || notNewer || farInFuture {
 				continue
 			}
 			if e.Over {
 				e.Thread = ""
 			}
-			if e.Over && !n.Over { // It is a new alert, whose incident this node may not have.
+			if e.Over && !n.Over {
+				// The peer has opened a new alert, whose incident this node may not have. An empty title marks the entry as known
+				// only from peers, which keeps this node from closing it.
 				e.Title = format.Text{}
 			}
 			e.Thread = cmp.Or(n.Thread, e.Thread)
@@ -50,6 +59,7 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 				e.Severity = checker.Critical
 			}
 			if now.Sub(e.At) < policy.Window && !e.Phase.Bad() {
+				// The rate limit is shared by all agents. Notifications about a present danger do not count against it.
 				l.Budget = l.Budget.After(e.At)
 			}
 			l.keep(n.Incident, e)
@@ -57,11 +67,12 @@ func (l *ledger) learn(now time.Time, peers []checker.PeerView) {
 	}
 }
 
-// notices returns the entries that the other nodes need for this receiver, newest first.
+// notices returns the entries that the other nodes need for this receiver: claims first, and then the newest first.
 func (l *ledger) notices(now time.Time) []mesh.Notice {
 	var out []mesh.Notice
 	for name, e := range l.Sent {
 		if e.Over && now.Sub(e.At) > time.Hour && !l.behind[name] {
+			// Old closed entries only take space in the bulletin, unless a peer still has an older state of the alert.
 			continue
 		}
 		n := mesh.Notice{

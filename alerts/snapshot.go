@@ -56,9 +56,9 @@ func (r *Receiver) Publish(now time.Time, v *mesh.PeerStatus) {
 	}
 }
 
-// Undelivered returns since when a critical incident could not be delivered, and the last error. It returns the zero
-// time if no such message is waiting. A message that was only handed over is not delivered: unless something failed
-// as well, the error is then ErrUnconfirmed. It never blocks.
+// Undelivered returns since when a notification about a critical incident could not be delivered, and the last error. It returns the
+// zero time if no such notification is waiting. A notification that was only handed over is not delivered: unless something failed
+// as well, the error is then ErrUnconfirmed. Undelivered never blocks.
 func (r *Receiver) Undelivered() (since time.Time, err error) {
 	s := r.latest()
 	return s.undelivered, s.err

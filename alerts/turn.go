@@ -11,21 +11,29 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// turn reports whether this node has to send a message. Agents that reach each other are ordered: first the one that sent the last message about the
-// incident, then by node id, and last those whose last call failed or that the judge calls impaired. The first one sends at once, the others
-// step in one after the other if the message is still due.
+// turn reports whether this node has to send a notification now. There is no leader. The agents that reach each other all compute
+// the same order: first the sender of the last notification about the incident, then the others by node id, and last those that are
+// impaired or whose last call failed. The first agent sends at once. The others take over in turn if the notification is still due,
+// and announce that in their bulletins first.
 func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	if l.config.Everyone {
 		return true
 	}
-	if now.Sub(l.began) < policy.ListenFor || m.Status == Resolved && now.Sub(m.since) < policy.EndAfter {
+
+	// A new agent does not know yet what its peers have sent. An end waits until all nodes agree on it.
+	justStarted := now.Sub(l.began) < policy.ListenFor
+	justEnded := m.Status == Resolved && now.Sub(m.since) < policy.EndAfter
+	if justStarted || justEnded {
 		return false
 	}
-	if m.Phase == outage.NoPhase && now.Sub(l.woke) < policy.ListenFor && now.Sub(m.since) < policy.ListenFor {
+	if m.Phase == outage.NoPhase && now.Sub(l.resumedAt) < policy.ListenFor && now.Sub(m.since) < policy.ListenFor {
+		// This agent has just resumed after a stall, and a peer may have sent the notification meanwhile. A notification about an
+		// outage is too urgent for this wait.
 		return false
 	}
 	waited := now.Sub(m.since)
-	if m.Status == Resolved { // The first in turn has waited, too.
+	if m.Status == Resolved {
+		// The first agent in the order has waited for EndAfter too, so its turn began only then.
 		waited -= policy.EndAfter
 	}
 
@@ -35,36 +43,43 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	for k := range s.Peers {
 		p := &s.Peers[k]
 		same := slices.IndexFunc(p.Receivers, func(r mesh.Receiver) bool { return r.ID == l.id })
-		if same < 0 || !takesTurns(now, m, s.Report, p) || len(m.to) > 0 && !slices.Contains(m.to, p.Node) {
+		lacksUpdate := len(m.to) > 0 && !slices.Contains(m.to, p.Node)
+		if same < 0 || !takesTurns(now, m, s.Report, p) || lacksUpdate {
 			continue
 		}
 		failing := p.Receivers[same].Failing || slices.Contains(impaired, p.Node)
 		first := cmp.Or(falseFirst(failing, ownFailing), falseFirst(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
 		if first {
 			ahead++
-			if m.Status == Resolved || p.HasOpen(m.Incident.Key) || m.Outage != nil && p.HasPaged() { // the same message is due there
+			if m.Status == Resolved || p.HasOpen(m.Incident.Key) || (m.Outage != nil && p.HasPaged()) {
+				// The same notification is due on that peer. Waiting a turn for each peer that does not see the fault would only
+				// delay the alert.
 				aheadAndDue++
 			}
 		}
 		for _, n := range p.Notices {
-			trying = trying || n.Trying && n.Receiver == l.id && n.Incident == m.name && (first || m.claimed.IsZero())
+			// If both nodes have claimed the notification, only the later one in the order gives way.
+			trying = trying || (n.Trying && n.Receiver == l.id && n.Incident == m.name && (first || m.claimed.IsZero()))
 		}
 	}
 	switch {
 	case !trying:
-		m.yielded = time.Time{}
-	case m.yielded.IsZero():
-		m.yielded = now
+		m.waitingSince = time.Time{}
+	case m.waitingSince.IsZero():
+		m.waitingSince = now
 	}
 	switch {
-	case trying && now.Sub(m.yielded) < policy.YieldFor:
+	case trying && now.Sub(m.waitingSince) < policy.YieldFor:
+		// A peer is sending the notification. The wait is limited, because its call may hang.
 		m.claimed = time.Time{}
 		return false
 	case ahead == 0:
 		return true
 	case waited < time.Duration(max(aheadAndDue, 1))*policy.StepIn:
+		// The agents ahead of this one still have time to send.
 		return false
 	case m.claimed.IsZero():
+		// They have not sent. Announce the takeover and wait for ClaimFor, so that two agents do not take over at once.
 		m.claimed = now
 		return false
 	}
@@ -82,12 +97,12 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// takesTurns reports whether a peer may send a message in this node's place. A line that loses or delays packets also has
-// short silences, and both of its ends would send during one of them.
+// takesTurns reports whether a peer may send a notification in this node's place. A link with packet loss or high latency also has
+// short gaps. If the peer counted as unreachable during such a gap, the agents at both ends would send.
 func takesTurns(now time.Time, m *due, r *checker.Report, p *checker.PeerView) bool {
 	heardLately := !p.Leaving && now.Sub(p.At) < mesh.CurrentFor
 
-	return present(now, r, p) || heardLately && m.alert.Intermittent
+	return present(now, r, p) || (heardLately && m.alert.Intermittent)
 }
 
 // present reports whether a peer's agent runs and can be reached.
@@ -103,13 +118,14 @@ func present(now time.Time, r *checker.Report, p *checker.PeerView) bool {
 	return false
 }
 
-// mayEase reports whether this node may call an incident better than its last message did. That is left to the sender
-// while it has the incident open. Two nodes that grade an incident differently would otherwise answer each other without end.
+// mayEase reports whether this node may notify of a lower severity. That is left to the sender of the last notification while the
+// sender has the incident open. Two nodes that assign different severities would otherwise correct each other endlessly.
 func (l *ledger) mayEase(now time.Time, name string, peers []checker.PeerView) bool {
 	return l.Sent[name].By == l.node || !l.openAtSender(now, name, peers)
 }
 
-// openAtSender reports whether the node that sent the last message about an incident can be reached, and has it open.
+// openAtSender reports whether the node that sent the last notification about an incident is reachable, and still has the incident
+// open.
 func (l *ledger) openAtSender(now time.Time, name string, peers []checker.PeerView) bool {
 	k := slices.IndexFunc(peers, func(p checker.PeerView) bool { return p.Node == l.Sent[name].By })
 
