@@ -8,31 +8,32 @@ import (
 // Danger is what endangers the cluster at one instant, as one node sees it. The zero value has no threat, and no evidence
 // that all is well.
 type Danger struct {
-	// Threats raise an alarm.
+	// Threats are the present reasons for an alarm.
 	Threats []Threat
 
 	// Settled says that all members of this ring have quorum, and that none is about to leave it.
 	Settled bool
 
-	// Near says that quorum or a watchdog is in question, or was a moment ago. Good news about any fault waits meanwhile.
+	// Near says that quorum or a watchdog is at risk, or was a moment ago. Notifications about any recovery wait meanwhile.
 	Near bool
 
-	// Decided says that nodes are missing, and that Corosync has decided about the quorum of this side.
+	// Decided says that nodes are missing, and that Corosync has decided whether this side has quorum. Until then that is a
+	// prediction.
 	Decided bool
 
 	// Loses says that this node has no quorum, or is expected to lose it.
 	Loses bool
 
-	// Repaired says that the network is back, and that the ring or a watchdog has yet to follow.
+	// Repaired says that the network works again, but the ring has not re-formed yet or a watchdog is still counting down.
 	Repaired bool
 
-	// FaultyLastLink says that two nodes depend on a path that loses or delays packets.
+	// FaultyLastLink says that the only working link between two nodes has packet loss or high latency.
 	FaultyLastLink bool
 
 	// HasBackup says that the threat BadLink would end if Corosync used a backup link.
 	HasBackup bool
 
-	// Rebooting is true while nodes that such a path has fenced have yet to join again.
+	// Rebooting is true while nodes that were fenced because of such a link have not rejoined yet.
 	Rebooting bool
 }
 
@@ -41,7 +42,7 @@ type Threat struct {
 	Kind ThreatKind
 	Node uint32 // It is 0 for a threat to the ring as a whole.
 
-	// Since is when it began or was first foreseen. A message from after that time tells it.
+	// Since is when the threat began or was first predicted. A notification from after that time covers the threat.
 	Since time.Time
 
 	// Near says that a countdown is about to end, and Own that a fault of the node itself causes it.
@@ -61,7 +62,7 @@ const (
 	NoQuorum                        // this node has lost its quorum, and no shutdown explains that
 	Forced                          // this node has quorum only because somebody has lowered the expected votes
 	Countdown                       // the watchdog of a node counts down
-	BadLink                         // HA depends on a link that is too bad for it
+	BadLink                         // HA depends on a link that is too unreliable for it
 )
 
 // Has reports whether there is a threat of a kind.

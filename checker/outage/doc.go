@@ -1,6 +1,9 @@
-// Package outage follows the danger to a cluster, from its first alarm until the guests run again. It is pure.
+// Package outage follows a threat to the whole cluster, from its first alarm until the guests run again. It is pure.
 //
-// The judge derives the Danger once, from the facts. An Outage follows it, and decides which of its changes are news:
-// each of those is a Phase, and one message. Its Toll is what it has cost. Incidents only explain an outage: one of them
-// is its entry in the record and stores the Toll, and the others are parts of that one.
+// Package judge derives the Danger from the facts in each step. An Outage follows the Danger, and decides which of its changes are
+// updates: an update enters a Phase, and causes one notification (see updates.go). An alarm is one period in which there is a
+// threat, and an outage can have several.
+//
+// Incidents only explain an outage. One incident, the entry, represents the outage in the history and stores its impact. The other
+// incidents are its parts.
 package outage

@@ -10,18 +10,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// Outage lasts from a first alarm until the danger has stayed away, and HA has done all that it will. People get one alert
-// for it, whose messages are its phases. The zero value is the state of a cluster that has had none.
+// Outage lasts from a first alarm until the cluster has been stable for a while, and HA has restarted the guests that it can. It has
+// one alert, with a notification for each update. The zero value is the state of a cluster that has had no outage.
 type Outage struct {
-	// Key is that of its entry in the record: the incident that has explained its first alarm.
+	// Key is the key of the entry: the incident that explained the first alarm, and represents the outage in the history.
 	Key string `json:"key"`
 
-	// Keys are those of all incidents that explain it, the oldest first.
+	// Keys are the keys of all incidents that explain the outage, the oldest first.
 	Keys []string `json:"keys"`
 
 	Since time.Time `json:"since"`
 
-	// Phase is its newest news, At when that came, and About the key of the incident that shows it.
+	// Phase and At are the phase and the time of the newest update. About is the key of the incident whose text describes it.
 	Phase Phase     `json:"phase"`
 	At    time.Time `json:"at"`
 	About string    `json:"about"`
@@ -36,16 +36,16 @@ type Outage struct {
 	// Fences are the resets of the nodes that were fenced, the oldest first.
 	Fences []Reset `json:"fences,omitempty"`
 
-	// Fenced is the time of the newest fence, once no further one is about to follow.
+	// Fenced is when the last node was fenced. It is set once no further node is about to follow.
 	Fenced time.Time `json:"fenced,omitzero"`
 
 	// Restarted is when HA had started the guests of the fenced nodes, or had had the time for that.
 	Restarted time.Time `json:"restarted,omitzero"`
 
-	// Summary says in clauses who was fenced, and what has become of their guests.
+	// Summary says in clauses which nodes were fenced, and what has become of their guests.
 	Summary []format.Text `json:"summary,omitempty"`
 
-	// Detail says more about the newest news.
+	// Detail qualifies the newest update.
 	Detail Detail `json:"-"`
 
 	// Threatened is the newest moment with a threat. Last goes on until the ring has settled.
@@ -54,9 +54,9 @@ type Outage struct {
 	raised  time.Time // when the newest alarm began
 	divided time.Time // when members or quorum were last lost
 
-	// division has the threats of that moment.
+	// division has the threats at the time divided.
 	division []Threat
-	calm     bool // neither threats nor guests keep it open
+	stable   bool // no recent threat, unstable cluster or guest that awaits its restart keeps the outage open
 
 	history
 }
@@ -66,16 +66,16 @@ type Input struct {
 	Now    time.Time
 	Danger Danger
 
-	// Toll has the present countdowns and the result of this side.
+	// Toll has the present fencing countdowns and the quorum result of this side.
 	Toll *Toll
 
 	// Cause is what explains the danger.
 	Cause Cause
 
-	// Starting says that the agent has just started. What it sees now for the first time may have been told long ago.
+	// Starting says that the agent has just started. A threat that it sees for the first time may have been reported long ago.
 	Starting bool
 
-	// Unjudged says that the last link is faulty, and that nobody knows yet whether HA stands it.
+	// Unjudged says that the only working link is faulty, and that it is not known yet whether HA tolerates the fault.
 	Unjudged bool
 }
 
@@ -84,13 +84,13 @@ type Cause struct {
 	// Since is when the fault began that explains the newest threat. It is zero while no incident does.
 	Since time.Time
 
-	// Stalls says that hosts have lately stood still, and BadLine that loss or delay keeps the ring from settling.
+	// Stalls says that hosts have recently stalled, and BadLine that packet loss or latency keeps the ring from settling.
 	Stalls, BadLine bool
 
-	// LastLink says that the outage has had an incident about a last link that is too bad for HA.
+	// LastLink says that the outage has had an incident about a link that is too unreliable for HA.
 	LastLink bool
 
-	// Urgent says that this loss or delay is on the last link, and still costs tokens all the time.
+	// Urgent says that the packet loss or latency is on the only working link, and still causes frequent token timeouts.
 	Urgent bool
 }
 
@@ -98,25 +98,28 @@ type Cause struct {
 func (o *Outage) Open() bool { return o != nil && o.Phase != NoPhase && o.Phase != PhaseEnded }
 
 // Lasts reports whether the danger or the guests keep an outage open. Afterwards it ends as soon as its entry is no longer critical.
-func (o *Outage) Lasts() bool { return o.Open() && !o.calm }
+func (o *Outage) Lasts() bool { return o.Open() && !o.stable }
 
 // Begin returns an outage for a danger that has a threat. Its first Step gives it a phase.
 func Begin(now time.Time, d *Danger) Outage {
-	if since := d.newest(); now.Sub(since) > policy.Calm && !d.Has(Countdown) { // A later outage has only interrupted it.
+	if since := d.newest(); now.Sub(since) > policy.Calm && !d.Has(Countdown) {
+		// All threats are old: a later outage has only interrupted this one. Keep the old start, or the threats would be reported as
+		// new.
 		return Outage{Since: since}
 	}
 
 	return Outage{Since: now}
 }
 
-// Superseded reports whether a new threat begins another outage. A node can stay away for days, and what happens to the
-// others meanwhile has its own cause, its own fences and its own all-clear.
+// Superseded reports whether a new threat begins another outage, although this outage is open. A node can stay down for days and
+// keep its outage open. A fault of the other nodes in that time needs its own cause, its own list of fenced nodes and its own
+// all-clear.
 func (o *Outage) Superseded(now time.Time, d *Danger) bool {
 	fresh := func(t Threat) bool { return t.Since.After(o.At.Add(policy.Calm)) }
 	lasting := func(t Threat) bool { return t.Kind != Lost && !fresh(t) }
-	rests := o.Phase.Bad() && o.Phase != PhaseUnstable && d.Has(Lost) && !awaits(o.Fences) && !d.Repaired
+	onlyLacksNodes := o.Phase.Bad() && o.Phase != PhaseUnstable && d.Has(Lost) && !awaits(o.Fences) && !d.Repaired
 
-	return rests && now.Sub(o.Threatened) < policy.Apart && slices.ContainsFunc(d.Threats, fresh) && !slices.ContainsFunc(d.Threats, lasting)
+	return onlyLacksNodes && now.Sub(o.Threatened) < policy.Apart && slices.ContainsFunc(d.Threats, fresh) && !slices.ContainsFunc(d.Threats, lasting)
 }
 
 // End returns the outage after its end.
@@ -126,12 +129,14 @@ func (o Outage) End(now time.Time) Outage {
 	return o
 }
 
-// Step returns the next state of an outage that has begun, and the alarms of the cluster with its newest one.
+// Step returns the next state of an outage that has begun. It also adds a new alarm to alarms, which detect an unstable cluster.
 func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	in.Danger.Threats = o.own(&in)
 	d := &in.Danger
 
-	threatened, continues := len(d.Threats) > 0, in.Now.Sub(o.Last) < policy.ClearAfter || in.Starting && o.Phase.Bad()
+	// A short break between two threats, or a restart of the agent, does not begin a new alarm. It would count towards an unstable
+	// cluster.
+	threatened, continues := len(d.Threats) > 0, in.Now.Sub(o.Last) < policy.ClearAfter || (in.Starting && o.Phase.Bad())
 	switch {
 	case o.Phase == NoPhase:
 		o.raised = o.Since
@@ -141,7 +146,9 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	if threatened {
 		o.Threatened = in.Now
 	}
-	if threatened || continues && !d.Settled && o.Phase.Bad() {
+	if threatened || (continues && !d.Settled && o.Phase.Bad()) {
+		// The alarm also lasts while the ring is still forming after the last threat, so that the wait for the all-clear starts
+		// afterwards.
 		o.Last = in.Now
 	}
 	if d.Has(Lost) || d.Has(NoQuorum) {
@@ -149,8 +156,9 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	}
 	alarms = alarms.Step(in.Now, o.raised)
 
-	if in.Starting && in.Cause.LastLink && o.Phase.Bad() { // The last run has told it.
-		o.toldLastLink, o.toldBackup = true, d.HasBackup
+	if in.Starting && in.Cause.LastLink && o.Phase.Bad() {
+		// The agent has restarted, and has announced the unreliable link before that. Do not page for it again.
+		o.notifiedLastLink, o.recommendedBackup = true, d.HasBackup
 	}
 	o.followFences(&in)
 	if threatened {
@@ -160,13 +168,13 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	}
 
 	busy := instants.Later(cmp.Or(o.Threatened, o.Last), o.Restarted)
-	o.calm = in.Now.Sub(busy) >= policy.Calm && !awaits(o.Fences) && !alarms.Unstable()
+	o.stable = in.Now.Sub(busy) >= policy.Calm && !awaits(o.Fences) && !alarms.Unstable()
 
 	return o, alarms
 }
 
-// own returns the threats that belong to the outage. The members that an earlier one has lost do not. An alarm begins
-// only when an incident explains it, because a page must name a cause and a step.
+// own returns the threats that belong to this outage, which excludes members that were lost in an earlier outage. An alarm begins
+// only when an incident explains it, because a page must name a cause and a recommended action.
 func (o *Outage) own(in *Input) []Threat {
 	if in.Cause.Since.IsZero() && !o.Phase.Bad() {
 		return nil
@@ -177,20 +185,22 @@ func (o *Outage) own(in *Input) []Threat {
 	})
 }
 
-// mayClear reports whether it is time for the all-clear.
+// mayClear reports whether the all-clear is due. Faults that tend to return need a longer stable time, because a premature all-clear
+// is followed by a new page.
 func (o *Outage) mayClear(in *Input) bool {
 	wait := policy.ClearAfter
 
 	switch relapsed := o.Alarm.After(o.Since); {
 	case !o.Phase.Bad(), !in.Danger.Settled, in.Danger.Near, in.Unjudged:
 		return false
-	case o.Phase == PhaseUnstable, in.Cause.Stalls && relapsed: // The next alarm is expected, so only the end is told.
+	case o.Phase == PhaseUnstable, in.Cause.Stalls && relapsed:
+		// The next alarm is expected, so there is no all-clear. Only the end of the outage is reported.
 		return false
 	case in.Cause.Stalls:
 		wait = policy.StallClearAfter
 	case in.Cause.Urgent:
 		wait = policy.LineClearAfter
-	case o.toldLastLink:
+	case o.notifiedLastLink:
 		wait = policy.LastLinkClearAfter
 	}
 

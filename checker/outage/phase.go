@@ -6,20 +6,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Phase is the news about an Outage.
+// Phase is the stage of an Outage that its newest update has reported. updates.go has a table of the transitions.
 type Phase uint8
 
 // The phases. Bulletins contain their numbers, up to PhaseRecovered.
 const (
 	NoPhase        Phase = iota
-	PhaseDanger          // a split or a fence is near
+	PhaseDanger          // a network partition or fencing is imminent
 	PhaseSplit           // nodes are missing, and Corosync has decided about the quorum of this side
 	PhaseUnstable        // one alarm follows another
-	PhaseLastLink        // the link that carries Corosync's traffic is too bad for HA
+	PhaseLastLink        // the link that carries Corosync's traffic is too unreliable for HA
 	PhaseFenced          // nodes were fenced
 	PhaseRestarted       // HA has started their guests, or has had the time for that
 	PhaseRecovered       // the danger is over
-	PhaseEnded           // it has stayed away for the calm period
+	PhaseEnded           // the cluster has been stable for the recovery period
 )
 
 var phaseNames = []string{"", "danger", "split", "unstable", "last-link", "fenced", "restarted", "recovered", "ended"}
@@ -38,16 +38,16 @@ func (p *Phase) UnmarshalText(b []byte) error {
 	return nil
 }
 
-// StandsFor reports whether a message in this phase also tells some later news. Each node finds at another time that the cluster
-// is unstable, and counts other alarms.
-func (p Phase) StandsFor(news Phase, d Detail) bool {
+// StandsFor reports whether a notification in this phase makes a later update unnecessary. Each node counts its own alarms, and
+// finds at a different time that the cluster is unstable. Without this rule, each node would send its own sequence of updates.
+func (p Phase) StandsFor(update Phase, d Detail) bool {
 	switch p {
 	case PhaseUnstable:
-		return news != NoPhase && news <= p && !d.Lasting || news == PhaseRecovered
+		return (update != NoPhase && update <= p && !d.Lasting) || update == PhaseRecovered
 	case PhaseLastLink:
-		return news == p && !d.Lasting
+		return update == p && !d.Lasting
 	case PhaseRecovered:
-		return news == p
+		return update == p
 	}
 
 	return false

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Reset is the countdown of one node's watchdog, and what came of it.
+// Reset is the fencing countdown of one node's watchdog, and its outcome.
 type Reset struct {
 	Node  uint32     `json:"node"`
 	Name  string     `json:"name"`
@@ -18,7 +18,7 @@ type Reset struct {
 	Why   string     `json:"why"`   // the same in words, in the past tense
 
 	Since    time.Time `json:"since"`       // when the countdown began
-	Foreseen time.Time `json:"foreseen"`    // since when the reset has been expected this soon; a cut shows it before Since
+	Foreseen time.Time `json:"foreseen"`    // since when fencing has been predicted for this time; a partition shows that before Since
 	At       time.Time `json:"at,omitzero"` // the most likely time of the reset
 
 	Guests    int       `json:"guests"`              // that run or may run on the node

@@ -7,19 +7,19 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Result is what a fault that divided the cluster has come to, as the reporting node saw it.
+// Result is what a network partition has done to quorum, as the reporting node saw it.
 type Result struct {
-	// Fate is what became of this side when it last settled.
+	// Fate is the quorum result of this side when its ring last settled.
 	Fate QuorumResult `json:"fate"`
 
 	// Side are the nodes that had the same result at that time.
 	Side []model.NodeRef `json:"side,omitempty"`
 
-	// At is when Fate last changed, or the side lost a node. A message from before that time does not tell it.
+	// At is when Fate last changed, or the side lost a node. A notification from before that time does not cover the result.
 	At time.Time `json:"at,omitzero"`
 
-	// NewsTo are the ids of those nodes of Side that have this result, too. The others have joined the side from one that had
-	// the same Fate before. It is empty if that is unknown.
+	// NewsTo are the ids of the nodes of Side for which this result is a change, so that any of them may send it. The others have
+	// joined from a side that already had the same Fate. It is empty if that is unknown.
 	NewsTo []uint32 `json:"-"`
 
 	// Stopped are the nodes that were without quorum at some time, and StoppedFor is for how long any of them was.
@@ -29,7 +29,7 @@ type Result struct {
 	// Unobserved is for how long the running agent could not tell who had quorum. StoppedFor and ForcedFor lack that time.
 	Unobserved format.Seconds `json:"unobserved,omitempty"`
 
-	// Presumed says that nobody has observed this of some of them.
+	// Presumed says that for some nodes in Stopped, the loss of quorum was inferred and not observed.
 	Presumed bool `json:"presumed,omitempty"`
 
 	// ForcedFor is for how long this side had quorum only because somebody had lowered the expected votes.
@@ -45,7 +45,7 @@ type Result struct {
 	Cost []format.Text `json:"cost,omitempty"`
 }
 
-// QuorumResult is what has become of the quorum of one side of a cut. The JSON calls it the fate.
+// QuorumResult is what has become of the quorum of one side of a network partition. The JSON calls it the fate.
 type QuorumResult string
 
 // The results.

@@ -7,7 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Toll is what an outage has cost. The incident that is its entry in the record stores it. That of any other is zero.
+// Toll is what an outage has done to the cluster. The incident that represents the outage in the history stores it. In all other
+// incidents it is zero.
 type Toll struct {
 	Alarm  Alarm   `json:"alarm,omitzero"`
 	Result Result  `json:"result,omitzero"`
@@ -32,7 +33,7 @@ type Alarm struct {
 	Summary []format.Text `json:"summary,omitempty"`
 }
 
-// A Toll keeps so many alarms and countdowns.
+// These limit the alarms and countdowns that are kept.
 const (
 	maxAlarms = 10
 	maxResets = 64
@@ -47,6 +48,7 @@ func (a *Alarm) Lasts() bool { return a.Raised() && a.Clear.IsZero() }
 // After returns the Alarm after a Step of its outage.
 func (a Alarm) After(o *Outage) Alarm {
 	if o.raised.After(a.Last) {
+		// A new alarm has begun. It cancels the last all-clear.
 		earlier := slices.Clip(a.Starts[max(0, len(a.Starts)+1-maxAlarms):])
 		a = Alarm{Starts: append(earlier, o.raised), Divided: a.Divided && a.Lasts()}
 	}
