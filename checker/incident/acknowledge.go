@@ -7,12 +7,13 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// CanWait reports whether an incident can be acknowledged. A lost quorum, a forced one and a countdown cannot.
+// CanWait reports whether an incident can be acknowledged. That is impossible while quorum is lost or forced, or a fencing countdown
+// runs.
 func CanWait(i *Incident) bool {
 	return i.Traits().Muting != MutedNever && !i.NoQuorum && !i.Forced() && !i.Counting()
 }
 
-// Extent returns how bad an incident is.
+// Extent returns how bad an incident is. An acknowledgement stores the extent, and ends when the incident exceeds it.
 func Extent(i *Incident) mesh.AckExtent {
 	return mesh.AckExtent{
 		Level: max(ExtentOf(i.Severity).Level, ackLevel(i.Verdict.Level)),
@@ -31,7 +32,8 @@ func scope(i *Incident) []string {
 		names = append(names, fmt.Sprint("node ", node))
 	}
 
-	// The place of a dead link can be a whole site. Light loss shows its ends only one by one, so these say nothing.
+	// The place of a dead link can be a whole site, so list the affected nodes too. For light packet loss the ends appear one by
+	// one, and each would wrongly count as a worsening.
 	if i.Cause == Cut {
 		for _, node := range i.Ends {
 			names = append(names, fmt.Sprint("end ", node))

@@ -8,19 +8,20 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// A node without evidence of its own adopts a peer's incident that is adoptAfter old.
+// A node without evidence of its own adopts a peer's incident once that incident is adoptAfter old.
 const adoptAfter = 5 * time.Second
 
-// agree processes the incidents that peers report: newer evidence of the same ones, another place for the same fault,
-// and incidents that this node has not seen.
+// agree merges the incidents in the peers' bulletins into the State, so that all nodes arrive at the same keys without a leader. A
+// peer's incident is either one that is open here, the same fault under another place, or a fault that this node has not seen.
 func (s *State) agree(e *Evidence) {
 	for _, t := range e.Peers {
-		if e.removed(t.Named) || s.onlyCalms(e.Now, t) {
+		if e.removed(t.Named) || s.onlyOpenAtPeer(e.Now, t) {
 			continue
 		}
 
 		key := t.Named.Key()
-		if i := s.stalls(); i != nil && t.Cause == Stall && s.Open.find(key) == nil { // Stalls are one fault, wherever they are.
+		if i := s.stalls(); i != nil && t.Cause == Stall && s.Open.find(key) == nil {
+			// Stalls on several hosts count as one fault, whichever hosts the peer names: see joinStalls.
 			i.alsoKnownAs(key)
 			i.learn(e, t)
 			continue
@@ -29,29 +30,34 @@ func (s *State) agree(e *Evidence) {
 			if i.onlySharesKey(t) {
 				continue
 			}
-			i.wakeWith(e, t)
+			i.reactivateFromPeer(e, t)
 			i.learn(e, t)
 			if t.Named.Inside && !i.Named.Inside {
+				// The peer has seen that the paths within the place are bad too, as behind a failed switch.
 				s.move(e, i, t.Named)
 			}
 			continue
 		}
 
+		// The peer may have located one of this node's faults differently. Adopting its incident would then report one fault twice.
 		disputed := false
 		for k := range s.Open {
-			if i := &s.Open[k]; !i.resting && i.mayBe(e, t) {
+			if i := &s.Open[k]; !i.inactive && i.mayBe(e, t) {
 				disputed = true
 				if i.Named.contains(t.Named) {
-					i.alsoKnownAs(key) // the peer may have sent a message under it
+					// The peer may already have sent a notification under its key.
+					i.alsoKnownAs(key)
 				}
 			}
 		}
 
-		ripe := t.own() || e.Now.Sub(t.Since) >= adoptAfter
-		if !disputed && ripe && !s.over(t) && !s.faded(e.Now, t) {
+		oldEnough := t.own() || e.Now.Sub(t.Since) >= adoptAfter
+		if !disputed && oldEnough && !s.over(t) && !s.faded(e.Now, t) {
 			i := s.begin(e, t.Named, t.Cause, t.Since)
 			i.Warned = t.Warned
-			if t.Cause == Cut && !t.Paged.IsZero() { // This node was off. The token that its return costs is not that of a short gap.
+			if t.Cause == Cut && !t.Paged.IsZero() {
+				// This node was off during the partition, and has measured no gap. Count the time until its start as the gap, or the
+				// token timeout that its return causes would be blamed on short, recurring gaps.
 				i.gap = max(i.gap, s.began.Sub(t.Since))
 			}
 			i.learn(e, t)
@@ -64,24 +70,27 @@ func (t PeerIncident) own() bool {
 	return t.Cause.IsLocal() && slices.Equal(t.Named.Side, []uint32{t.By})
 }
 
-// onlySharesKey reports whether a peer's incident is about stalls that did not begin with this fault of the network. The stalls of a
-// host have the key of the paths to it.
+// onlySharesKey reports whether a peer's incident is about stalls that have nothing to do with this network fault. The stalls of a
+// host have the same key as a fault of the paths to that host, and would otherwise replace its cause.
 func (i *Incident) onlySharesKey(t PeerIncident) bool {
 	from, _ := Span(i)
 	together := t.Since.Sub(instants.Later(from, i.Returned)).Abs() <= 2*timeError
 
-	return t.Cause == Stall && (i.fencedByNetwork() || i.outweighsStalls() && !together)
+	return t.Cause == Stall && (i.fencedByNetwork() || (i.outweighsStalls() && !together))
 }
 
 // learn adds what a peer knows about the same incident.
 func (i *Incident) learn(e *Evidence, t PeerIncident) {
-	if t.own() && t.Warned.After(i.Returned.Add(-timeError)) { // Until it sees the return, the node tells of the last fault.
+	if t.own() && t.Warned.After(i.Returned.Add(-timeError)) {
+		// A node knows best what is wrong with itself. But until it notices that the fault has returned, its bulletin still
+		// describes the previous fault, which must not count.
 		i.Evidence[t.Cause] = max(i.Evidence[t.Cause], 1)
 		i.weighStop(e.Now, t.Cause)
 	}
 
 	if t.Hurts {
-		i.heldAt = e.Now
+		// Each node analyzes only its own measurements. Keep the incident open here too, so that the nodes agree on its level.
+		i.costlyAtPeer = e.Now
 		i.see(policy.At(e.Now, policy.Loss, policy.Hinders))
 	}
 	if e.after(t.Warned, i.Warned) {
@@ -92,8 +101,10 @@ func (i *Incident) learn(e *Evidence, t PeerIncident) {
 		i.see(policy.At(t.Paged, policy.Cut, policy.Paged))
 	}
 
-	ofLine := !i.yielded.IsZero() && e.after(i.yielded, t.Since)
-	ofStalls := t.Cause == Stall && i.Cause != Stall // The first stall of a busy host may be hours old.
+	// Adopt the peer's earlier start, unless that is the start of another fault with the same key: the persistent fault that a cut
+	// has replaced here, or the stalls of a busy host, which may be hours old.
+	ofLine := !i.replacedLineAt.IsZero() && e.after(i.replacedLineAt, t.Since)
+	ofStalls := t.Cause == Stall && i.Cause != Stall
 	if e.after(i.Since, t.Since) && !ofLine && !ofStalls {
 		i.renewed = instants.Later(i.renewed, i.Since)
 		i.Since = t.Since
@@ -104,8 +115,8 @@ func (i *Incident) learn(e *Evidence, t PeerIncident) {
 // would become newer whenever nodes repeat them to each other, and no incident would end.
 func (e *Evidence) after(t, u time.Time) bool { return t.Sub(u) > timeError+e.Now.Sub(u)/500 }
 
-// mayBe reports whether a peer's incident with another key may be this one: they began together on the same link, and
-// no node has them both.
+// mayBe reports whether a peer's incident with another key may be the same fault as this incident: both began together on the same
+// link, and no peer reports them as two incidents.
 func (i *Incident) mayBe(e *Evidence, t PeerIncident) bool {
 	onPaths := i.onPaths() && !t.Cause.IsLocal() && !t.Named.Host && len(t.Named.Side) > 0
 	if !onPaths || !i.Named.meets(t.Named) || !i.beganWith(t.Since, t.Cause != Cut) {
@@ -120,8 +131,8 @@ func (i *Incident) mayBe(e *Evidence, t PeerIncident) bool {
 	return !slices.ContainsFunc(e.Peers, func(o PeerIncident) bool { return has(o.By, i.Named) && has(o.By, t.Named) })
 }
 
-// over reports whether a peer's incident has already ended here, as when the peer's agent did not run at that time.
-// A line that costs tokens has not.
+// over reports whether a peer's incident has already ended here, as when the peer's agent was not running at that time. A persistent
+// fault that the peer still finds to cause token timeouts does not count as ended.
 func (s *State) over(t PeerIncident) bool {
 	key := t.Named.Key()
 
@@ -133,13 +144,14 @@ func (s *State) over(t PeerIncident) bool {
 	})
 }
 
-// faded reports whether the next Step would drop a peer's incident again. Nodes would pass such a one back and forth for ever.
+// faded reports whether the evidence of a peer's incident is so old that the next Step would drop the incident again. If nodes
+// adopted such an incident, they would pass it back and forth forever.
 func (s *State) faded(now time.Time, t PeerIncident) bool {
-	return s.rests(now, t.Warned) && t.Paged.IsZero() && !t.Hurts
+	return s.isStale(now, t.Warned) && t.Paged.IsZero() && !t.Hurts
 }
 
-// onlyCalms reports whether a peer's incident has ended here, and is in the last seconds of its calm period there. A new fault
-// at the same place must not inherit its cause or its start.
-func (s *State) onlyCalms(now time.Time, t PeerIncident) bool {
+// onlyOpenAtPeer reports whether a peer's incident has ended here, and is in the last seconds of its recovery period at the peer. A
+// new fault at the same place must not inherit its cause or its start.
+func (s *State) onlyOpenAtPeer(now time.Time, t PeerIncident) bool {
 	return now.Sub(t.Warned) > policy.Calm-timeError && s.over(t)
 }

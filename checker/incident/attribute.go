@@ -9,16 +9,18 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// attribute assigns the losses of the ring to the incident that caused them. A cost waits a moment for an incident, and then
-// becomes one of its own.
+// attribute assigns each cost (a token timeout, a lost member or lost quorum) to the incident that caused it. The symptoms of a
+// fault can arrive after its cost, so an unexplained cost first waits for an incident, and only then opens one with an unknown
+// cause.
 func (s *State) attribute(e *Evidence) {
 	var wait []Cost
 	for _, c := range s.costs {
-		if slices.ContainsFunc(s.Open, func(i Incident) bool { return c.Quorum && i.NoQuorum || slices.Contains(i.Lost, c.Node) }) {
+		if slices.ContainsFunc(s.Open, func(i Incident) bool { return (c.Quorum && i.NoQuorum) || slices.Contains(i.Lost, c.Node) }) {
 			continue // already attributed
 		}
 
-		if c.token() && c.At.Sub(s.tokenLostAt) < policy.Apart { // The log, the counter and the new ring all show one loss.
+		if c.token() && c.At.Sub(s.tokenLostAt) < policy.Apart {
+			// Corosync's log, its counter and the new ring all report the same token timeout. Count it once.
 			continue
 		}
 
@@ -50,8 +52,8 @@ func (s *State) attribute(e *Evidence) {
 	}
 }
 
-// attributeNewRing counts a new ring with the same members as a lost token, if a fault explains one and this node has logged
-// none. Only the member that times out first does, and any other may send the message.
+// attributeNewRing counts a new ring with the same members as a token timeout, if a fault explains it and this node has logged none.
+// Only the member that times out first logs the timeout, but any member may have to send the notification.
 func (s *State) attributeNewRing(e *Evidence) {
 	lost := Cost{At: e.Now}
 	if !e.Reformed || e.Now.Sub(s.tokenLostAt) < activeFor {
@@ -63,8 +65,8 @@ func (s *State) attributeNewRing(e *Evidence) {
 	}
 }
 
-// outageBeforeBoot returns the entry of an outage that has had no all-clear, if this agent has just started. It may be nil.
-// Fenced nodes boot one after the other, and the first ones have no quorum until enough others are back. That is no new fault.
+// outageBeforeBoot returns the entry of an outage that has had no all-clear, if this agent has just started, or else nil. Fenced
+// nodes boot one after the other, and the first have no quorum until enough others are back. That must not open a new incident.
 func (s *State) outageBeforeBoot(e *Evidence) *Incident {
 	const bootsWithin = time.Minute
 
@@ -77,7 +79,8 @@ func (s *State) outageBeforeBoot(e *Evidence) *Incident {
 	return entry
 }
 
-// ofLine returns the incident that has a judged line, or nil. It takes the lost tokens that nothing else explains.
+// ofLine returns the incident of a persistent fault with a forecast, or nil. Such a fault produces no symptoms, so it is the likely
+// cause of a token timeout that nothing else explains.
 func (s *State) ofLine() *Incident {
 	if k := slices.IndexFunc(s.Open, func(i Incident) bool { return i.Line.Judged() }); k >= 0 {
 		return &s.Open[k]
@@ -86,17 +89,17 @@ func (s *State) ofLine() *Incident {
 	return nil
 }
 
-// token reports whether the cost is a lost token.
+// token reports whether the cost is a token timeout.
 func (c Cost) token() bool { return c.Node == 0 && !c.Quorum && !c.Unsettled }
 
-// handOver passes the lasting losses of an incident whose fault is repaired to another whose fault keeps them up.
-// Otherwise the repaired fault would seem to last.
+// handOver moves the lost members and the lost quorum of a repaired incident to another incident whose fault still keeps those
+// members out. Otherwise the repaired fault would stay critical, and the recommended action would be to repair it again.
 func (s *State) handOver(e *Evidence, from *Incident) {
 	repaired := !from.symptomAt.IsZero() && e.Now.Sub(from.symptomAt) >= badFor
 
 	// Nodes that answer again get some time to join by themselves.
 	waited := from.onPaths() && e.Now.Sub(instants.Later(from.caused, from.Opened)) >= activeFor
-	if !repaired && !waited || len(from.Lost) == 0 && !from.NoQuorum {
+	if (!repaired && !waited) || (len(from.Lost) == 0 && !from.NoQuorum) {
 		return
 	}
 
@@ -128,7 +131,7 @@ func (s *State) handOver(e *Evidence, from *Incident) {
 	}
 }
 
-// shows reports whether this node still sees the fault, or the faulty node still reports it. After a stopped Corosync has
+// shows reports whether this node still sees the fault, or the faulty node still reports it. Once a node with a stopped Corosync has
 // left the ring, only its own agent sees that fault.
 func (i *Incident) shows(e *Evidence) bool {
 	admits := func(t PeerIncident) bool {
@@ -146,8 +149,8 @@ func (i *Incident) keepsAway(e *Evidence, node uint32) bool {
 	return i.Silent && i.Place.Separates(node, e.Local) && e.Pair(node, e.Local) == PairLost
 }
 
-// blocksMerge reports whether the incident is a dead path between a member and a node outside the ring that others reach.
-// The two rings cannot become one, however well all other paths work.
+// blocksMerge reports whether the incident is a dead path between a member and a node outside the ring that other nodes do reach.
+// Corosync needs all pairs of members to be connected, so the two rings cannot merge.
 func (i *Incident) blocksMerge(e *Evidence) bool {
 	if i.Cause != Cut || i.Place.Link != AllLinks || e.Now.Sub(i.caused) >= breakFor {
 		return false
@@ -169,8 +172,8 @@ func (e *Evidence) isolated(node uint32) bool {
 	return !slices.ContainsFunc(e.Nodes, func(other uint32) bool { return other != node && e.answers(node, other) })
 }
 
-// waitOf returns how long a cost waits for the incident that it belongs to. A lost member is paged at once, and its cause
-// has had the time of a whole change of the membership to show, unless the agent has just started.
+// waitOf returns how long a cost waits for an incident that explains it. A lost member does not wait: it must page at once, and its
+// cause has had a whole membership change in which to show. That does not hold for an agent that has just started.
 func (s *State) waitOf(c Cost) time.Duration {
 	if c.Node != 0 && !s.atStart(c.At) {
 		return 0
@@ -180,8 +183,10 @@ func (s *State) waitOf(c Cost) time.Duration {
 
 // record adds a cost to an incident.
 func (s *State) record(e *Evidence, i *Incident, c Cost) {
-	if overCut := i.resting && i.Line != nil && !i.fits(i.Line); !overCut { // The cost of a line does not wake the cut that covers it.
-		i.evident(e.Now)
+	if overCut := i.inactive && i.Line != nil && !i.fits(i.Line); !overCut {
+		// If the incident is an ended cut at the place of a persistent fault, the cost comes from the persistent fault, and must not
+		// reactivate the cut.
+		i.noteEvidence(e.Now)
 	}
 
 	switch {
@@ -203,7 +208,8 @@ func (s *State) record(e *Evidence, i *Incident, c Cost) {
 	}
 }
 
-// tokenKind returns the kind of trouble that has cost a token. While the ring takes in a cut or its repair, that is the cut.
+// tokenKind returns the kind of fault that has caused a token timeout. While a partition or its repair changes the membership, the
+// partition is the cause, whichever incident gets the cost. Otherwise a harmless lossy link would be rated by that timeout.
 func (s *State) tokenKind(e *Evidence, owner *Incident) policy.Kind {
 	changesRing := func(i Incident) bool {
 		alarms := i.Verdict.Kind == policy.Cut && e.Now.Sub(i.endangered) < activeFor
@@ -217,9 +223,9 @@ func (s *State) tokenKind(e *Evidence, owner *Incident) policy.Kind {
 	return owner.trouble(e)
 }
 
-// worst returns the active incident that a cost belongs to: the one about a lost node, else one whose fault lasts, else the
-// most severe. Among equals it is the newest, because the ring had lived with the older ones. For the same reason the fault of
-// one link leaves a lost node to the later cut of another.
+// worst returns the active incident that best explains a cost, or nil. It prefers an incident at the lost node, then one whose fault
+// lasts, then the most severe. Among equals it takes the newest, because the ring had survived the older faults. For the same
+// reason, a lost node is attributed to the later of two failed links.
 func (s *State) worst(e *Evidence, c Cost) *Incident {
 	rank := func(i *Incident) int {
 		points := int(max(i.Severity, Warning))
@@ -231,12 +237,16 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 			points += 10
 		}
 		if c.token() && (s.longUnused(i) || i.rejoined(e.Now)) {
+			// The token does not pass this place, or the partition there is over.
 			points -= 15
 		}
 		if c.Node != 0 && s.besideSplit(e, i) {
+			// Another incident partitions the cluster, so this packet loss or latency has not cost the member.
 			points -= 25
 		}
-		if lasting := c.Quorum || c.Unsettled; lasting && e.Now.Sub(i.caused) < breakFor { // Such a cost renews Warned itself.
+		if lasting := c.Quorum || c.Unsettled; lasting && e.Now.Sub(i.caused) < breakFor {
+			// These costs repeat in every Step and renew Warned themselves. Only a fresh symptom shows that the fault is still
+			// there.
 			points += 5
 		}
 		return points
@@ -245,7 +255,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	var worst *Incident
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) > activeFor+costWaits || i.resting && !i.flickers() || s.onlySpare(e.Now, i, c) {
+		if e.Now.Sub(i.Warned) > activeFor+costWaits || (i.inactive && !i.isIntermittent()) || s.onlySpare(e.Now, i, c) {
 			continue
 		}
 		if worst == nil || cmp.Or(cmp.Compare(rank(i), rank(worst)), i.Began().Compare(worst.Began())) > 0 {
@@ -255,9 +265,9 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	return worst
 }
 
-// onlySpare reports whether an incident is an old fault of one link, and has nothing to do with a cost other than a token.
-// That holds for a node elsewhere while no other link has been cut, and at the start: a node that boots is alone at first,
-// whichever of its links work.
+// onlySpare reports whether an incident is an old fault of one link that cannot explain a lost member or lost quorum. That is so if
+// the member is elsewhere and no second link has failed. It is also so just after the agent's start: a booting node is alone at
+// first, whichever of its links work.
 func (s *State) onlySpare(now time.Time, i *Incident, c Cost) bool {
 	if c.token() || i.Place.Link == AllLinks || len(i.Lost) > 0 || i.NoQuorum {
 		return false
@@ -265,31 +275,31 @@ func (s *State) onlySpare(now time.Time, i *Incident, c Cost) bool {
 
 	elsewhere := c.Node != 0 && !i.Place.Has(c.Node) && s.longUnused(i) && !s.overtaken(i)
 
-	return elsewhere || s.atStart(now) && i.Opened.Before(s.began)
+	return elsewhere || (s.atStart(now) && i.Opened.Before(s.began))
 }
 
-// unexplained reports whether no incident accounts for a cost. A node that left the ring long ago costs no token.
+// unexplained reports whether no incident accounts for a cost. A node that left the ring long ago cannot cause a token timeout.
 func (s *State) unexplained(e *Evidence, c Cost) bool {
 	i := s.worst(e, c)
 
-	return i == nil || c.token() && len(i.Lost) > 0 && s.longUnused(i)
+	return i == nil || (c.token() && len(i.Lost) > 0 && s.longUnused(i))
 }
 
-// longUnused reports whether an incident is the cut of a link that knet has left long ago, or of nodes that have left the
-// ring. The token was not lost there.
+// longUnused reports whether an incident is a dead link that knet stopped using long ago, or is about nodes that have left the ring.
+// The token does not travel there, so the incident cannot explain a token timeout.
 func (s *State) longUnused(i *Incident) bool {
 	const leftAfter = 10 * time.Second
 
 	return i.Cause == Cut && (i.Place.Link != AllLinks || len(i.Lost) > 0) && s.silence(i) >= leftAfter
 }
 
-// rejoined reports whether an incident is a cut that has ended, and whose nodes are members again.
+// rejoined reports whether an incident is a network partition that has ended, and whose nodes are members again.
 func (i *Incident) rejoined(now time.Time) bool {
 	return i.Cause == Cut && !i.Split.IsZero() && len(i.Lost) == 0 && now.Sub(i.caused) >= badFor
 }
 
-// cannotExplain reports whether the incident is too small for the loss of a node: it is the cut of one link while another still
-// reaches that node, or a usual line while nothing does.
+// cannotExplain reports whether the incident is too minor to explain the loss of a node: one link is down while another still
+// reaches the node, or a persistent fault is no worse than usual while nothing reaches the node.
 func (i *Incident) cannotExplain(e *Evidence, node uint32) bool {
 	if i.Usual(e.Now) {
 		return e.Pair(node, e.Local) == PairLost

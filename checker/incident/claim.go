@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// A path that has carried packets carriedAfter the start of a cut is not a part of it.
+// A path that still carried packets carriedAfter the start of a cut is not a part of that cut.
 const carriedAfter = 400 * time.Millisecond
 
 // owner returns the incident that a path of a fault belongs to, or nil if there is none.
@@ -27,18 +27,19 @@ func (s *State) owner(e *Evidence, f fault, p Path) *Incident {
 	return best
 }
 
-// claim is the right of an incident to a path. Of equal ones, the incident with the newest evidence gets the path.
+// claim ranks the incidents to which a bad path could belong. Among equal claims, the incident with the newest evidence gets the
+// path.
 type claim int
 
 const (
 	noClaim    claim = iota
-	claimInner       // only knet misses a path between two of its nodes
-	claimPlace       // the path is in its place
-	claimSeen        // it has had the path before
-	claimWhole       // the path is a part of a whole fault at its place
+	claimInner       // the path is between two nodes of the place, and only knet reports it down
+	claimPlace       // the path crosses the place
+	claimSeen        // the incident has had this path before
+	claimWhole       // the path belongs to a fault of exactly this place, with all its paths bad
 )
 
-// claim returns the right of the incident to one path of a fault.
+// claim returns how strongly one path of a fault belongs to the incident.
 func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 	if i.ignores(f) || i.drainedBefore(f) || i.onlyMeets(f) {
 		return noClaim
@@ -54,7 +55,8 @@ func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 	switch {
 	case same && f.whole && f.kind != unlinked:
 		return claimWhole
-	case !same && (!i.admits(e, f) || i.Steady && f.kind == silent && f.outlasts(e.GapPasses)):
+	case !same && (!i.admits(e, f) || (i.Steady && f.kind == silent && f.outlasts(e.GapPasses))):
+		// The path crosses the place, but belongs to a separate fault, such as a node that is cut off behind a lossy link.
 		return noClaim
 	case i.HasSeen(p):
 		return claimSeen
@@ -62,7 +64,8 @@ func (i *Incident) claim(e *Evidence, f fault, p Path) claim {
 	return claimPlace
 }
 
-// onlyMeets reports whether the incident is a queue, and shares only some paths with a whole impairment at another place.
+// onlyMeets reports whether the incident is congestion, and merely shares some paths with packet loss or latency at another place.
+// Any two nodes share a path, so the two faults would otherwise merge.
 func (i *Incident) onlyMeets(f fault) bool {
 	if f.kind != impaired || !f.whole || i.Cause != Delay || i.Queue.Longest == 0 {
 		return false
@@ -71,10 +74,10 @@ func (i *Incident) onlyMeets(f fault) bool {
 	return !i.Place.crossesAll(pathsOn(AllLinks, f.paths)) && !f.place.crossesAll(i.seenPaths())
 }
 
-// admits reports whether a fault at another place can be a part of the incident. Loss shows on some paths first, and a
-// repair may mend some first. But a cut shows on all its paths at once, so a newer one that spares paths of the
-// incident is a fault of its own, unless it is one more link of nodes that are still in trouble on all. The usual
-// loss of their line does not count as trouble.
+// admits reports whether a fault that was located elsewhere can still be a part of the incident. Usually it can, because packet loss
+// shows on some paths first, and a repair may fix some first. But a cut shows on all its paths at once. A newer cut during which
+// other paths of the incident keep working is therefore a separate fault. The exception is a further link of the same nodes while
+// their first fault still shows, unless that is only a persistent fault.
 func (i *Incident) admits(e *Evidence, f fault) bool {
 	if !i.onPaths() {
 		// A host that stalls delays its answers, and not always on all paths.

@@ -9,9 +9,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Condition is a present fault that is neither on a network path nor a stall or stop of a node, such as a lost quorum device.
-// Its incident is simpler than theirs: every node derives the same Key from the same facts, so there is no place to find
-// or agree on, and no lost token, member or quorum is attributed to it.
+// Condition is a present fault that is neither on a network path nor a stall or stop of a node, such as an unreachable QDevice. Its
+// incident is simple: every node derives the same Key from the same facts, so there is no place to find or agree on. No token
+// timeout, lost member or lost quorum is attributed to it.
 type Condition struct {
 	Key      string // the same on every node, and never one that Place.Key returns
 	Cause    Cause  // its Kind must have Traits.Condition
@@ -43,9 +43,9 @@ func (s Conditions) Sanitize() Conditions {
 	return Conditions{Open: valid.Open, Past: valid.Past, At: s.At}
 }
 
-// Step returns the next Conditions, given those that hold now, at most one for each key. An incident opens at once. It ends
-// when its condition has stayed away for the calm period (policy.CalmAfter). During that wait it keeps its last title, and
-// has no advice. When it ends, it takes the cause and the nodes of its Peak.
+// Step returns the next Conditions, given the conditions that hold now, at most one for each key. An incident opens at once, and
+// ends when its condition has been absent for the recovery period (policy.CalmAfter). During that period it keeps its last title,
+// and has no advice. When it ends, it takes the cause and the nodes of its Peak, so that the history shows the fault at its worst.
 func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 	next := Conditions{Past: s.Past, At: now, unmeasured: lastUnmeasured(s.unmeasured, s.At, now)}
 	passed := max(now.Sub(s.At), 0)
@@ -119,14 +119,15 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 	i.Evidence = maps.Clone(i.Evidence)
 	i.Evidence[c.Cause] += format.Seconds(min(passed, time.Second))
 
-	i.evident(now)
+	i.noteEvidence(now)
 	i.seenAt(now)
 	if c.Severity == Critical {
 		i.Paged = now
 	}
 }
 
-// gradeCondition sets the severity to the worst that the condition had within the calm period, or to OK if it has stayed away.
+// gradeCondition sets the severity to the worst that the condition had within the recovery period, or to OK if it was absent
+// throughout.
 func (i *Incident) gradeCondition(now time.Time) {
 	calm := policy.CalmAfter(i.Quiet.Duration())
 

@@ -8,7 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file finds the incident that explains the countdown of a watchdog. The outage has the countdown itself.
+// This file finds the incident that explains a fencing countdown. The countdown itself is stored with the outage.
 
 // Countdown is the evidence that the watchdog of a node counts down.
 type Countdown struct {
@@ -17,7 +17,7 @@ type Countdown struct {
 	New   bool  // no outage has it yet
 }
 
-// explainCountdowns gives each countdown to an incident, which is critical meanwhile.
+// explainCountdowns assigns each countdown to an incident, which is critical while the countdown runs.
 func (s *State) explainCountdowns(e *Evidence, passed time.Duration) {
 	for _, c := range e.Countdowns {
 		i := s.Open.Explaining(c.Node)
@@ -30,17 +30,18 @@ func (s *State) explainCountdowns(e *Evidence, passed time.Duration) {
 			continue
 		}
 
+		// Only one incident may explain the countdown of a node.
 		for k := range s.Open {
 			s.Open[k].counted = slices.DeleteFunc(slices.Clone(s.Open[k].counted), func(node uint32) bool { return node == c.Node })
 		}
 		i.counted = with(i.counted, c.Node)
-		i.evident(e.Now)
+		i.noteEvidence(e.Now)
 		i.endanger(e.Now)
 	}
 }
 
-// Explaining returns the incident that explains the newest countdown of a node, or nil. After a restart of the agent that is
-// the entry of its outage.
+// Explaining returns the incident that explains the newest countdown of a node, or nil. The assignment is not stored, so after a
+// restart of the agent Explaining falls back to the incident that stores the countdown.
 func (o Open) Explaining(node uint32) (found *Incident) {
 	for k := range o {
 		i := &o[k]
@@ -68,7 +69,8 @@ func (o Open) ResetsOf(i *Incident) (all []outage.Reset) {
 	return all
 }
 
-// awaitsCut reports whether a countdown is foreseen because of a cut that is about to get its incident.
+// awaitsCut reports whether a countdown is predicted because of a cut that has no incident yet. The countdown waits for that
+// incident, or it would open a second one with an unknown cause.
 func (s *State) awaitsCut(e *Evidence, c Countdown) bool {
 	young := func(b badPath) bool { return b.kind == silent && len(b.seen) > 0 && e.Now.Sub(b.first) < badFor }
 
@@ -78,6 +80,7 @@ func (s *State) awaitsCut(e *Evidence, c Countdown) bool {
 // threatened returns the incident that a new countdown belongs to. It opens one if none explains the countdown.
 func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 	if line := s.Open.find(e.BadLine); line != nil && c.Fault == Unknown {
+		// A degraded link keeps the ring from settling, which can get any node fenced.
 		return line
 	}
 
@@ -87,14 +90,16 @@ func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 	for k := range s.Open {
 		i := &s.Open[k]
 		about := i.Place.Link == AllLinks && slices.Equal(i.Place.Side, place.Side)
-		divides := len(i.Lost) > 0 || i.NoQuorum || i.Place.Link == AllLinks && i.Place.Has(c.Node)
+		divides := len(i.Lost) > 0 || i.NoQuorum || (i.Place.Link == AllLinks && i.Place.Has(c.Node))
 
 		switch {
 		case e.Now.Sub(i.Warned) > activeFor:
-		case i.Cause == Stall && c.Fault == Unknown && len(i.Lost) == 0 && !i.NoQuorum: // The stall has cost no member.
+		case i.Cause == Stall && c.Fault == Unknown && len(i.Lost) == 0 && !i.NoQuorum:
+			// The stall has cost neither a member nor quorum, so it cannot have started the countdown.
 		case about:
 			return i
 		case c.Fault != Unknown || !divides:
+			// A fault of the node itself does not belong to a partition elsewhere.
 		case best == nil || i.Began().After(best.Began()):
 			best = i
 		}
@@ -106,7 +111,8 @@ func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 		return best
 	}
 
-	if c.Fault == Unknown { // The node is the victim. The loss of quorum belongs to the same incident.
+	if c.Fault == Unknown {
+		// The node is only the victim of an unknown fault. Blame the ring as a whole, which also gets the loss of quorum.
 		return s.begin(e, Place{Link: AllLinks}, Unknown, e.Now)
 	}
 	return s.hostIncident(e, Symptom{Cause: c.Fault, Severity: Critical, Path: Path{A: c.Node, B: c.Node, Link: AllLinks}})

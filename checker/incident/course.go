@@ -1,7 +1,7 @@
 package incident
 
-// Course answers whether the fault of an open incident has ended. The judge sets it once in each step, and the cluster
-// status and the texts read it, so that they cannot contradict each other.
+// Course says whether the fault of an open incident has ended. Package judge sets it once in each step. The cluster status and the
+// texts both read it, so they cannot contradict each other.
 type Course uint8
 
 // The courses.

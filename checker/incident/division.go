@@ -7,9 +7,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// This file says which incidents explain that the cluster is divided, or is about to be.
+// This file determines which incidents explain a network partition, present or imminent.
 
-// Division is a cut of the cluster, as one node sees it.
+// Division is a network partition, as one node sees it.
 type Division struct {
 	Local uint32
 
@@ -26,7 +26,7 @@ type Division struct {
 // Divides reports whether an incident lies between this node and another side, or between members that cannot agree on a
 // ring. The Division may be nil.
 func (i *Incident) Divides(now time.Time, d *Division) bool {
-	if d == nil || i.resting || i.StandsBy(now, d) {
+	if d == nil || i.inactive || i.StandsBy(now, d) {
 		return false
 	}
 
@@ -36,13 +36,15 @@ func (i *Incident) Divides(now time.Time, d *Division) bool {
 	return far || slices.ContainsFunc(d.DeadPairs, func(p [2]uint32) bool { return i.Place.Separates(p[0], p[1]) })
 }
 
-// StandsBy reports whether the incident is a slow fault that has cost no member, and does not explain a split. Either its line
-// does what it always does, or the split runs elsewhere. The Division may be nil.
+// StandsBy reports whether the incident is packet loss or latency that merely coincides with a partition, and must not be blamed for
+// it. The incident has cost no member, and either its persistent fault is no worse than usual, or the partition runs elsewhere. The
+// Division may be nil.
 func (i *Incident) StandsBy(now time.Time, d *Division) bool {
 	return len(i.Lost) == 0 && !i.NoQuorum && (i.Usual(now) || i.joinsSide(d))
 }
 
-// joinsSide reports whether one side has nodes at both ends of a slow fault. Its paths still hold that side together.
+// joinsSide reports whether both ends of a degraded link are on the same side of the partition, which shows that the link still
+// works.
 func (i *Incident) joinsSide(d *Division) bool {
 	slow := i.Cause.IsLossOrDelay() || i.Verdict.Kind == policy.Gap
 	if d == nil || !d.Transitive || !slow || i.Place.Inside {
@@ -54,7 +56,8 @@ func (i *Incident) joinsSide(d *Division) bool {
 	})
 }
 
-// findDangers finds the incidents that are about to divide the cluster, although not all their paths are dead.
+// findDangers marks the incidents that are about to break the ring, although most of their paths work. The token has to pass every
+// member.
 func (s *State) findDangers(e *Evidence) {
 	for k := range s.Open {
 		switch i := &s.Open[k]; {
@@ -77,7 +80,7 @@ func (i *Incident) blocksToken(e *Evidence) bool {
 	return slices.ContainsFunc(d.DeadPairs, func(p [2]uint32) bool { return i.Place.Separates(p[0], p[1]) && e.Pair(p[0], p[1]) == PairLost })
 }
 
-// warnOfSplit notes that a split is near, and adds the reason to the timeline unless it has that line.
+// warnOfSplit records that a partition is imminent, and adds the reason to the timeline once.
 func (i *Incident) warnOfSplit(now time.Time, why string) {
 	i.endanger(now)
 
@@ -86,7 +89,7 @@ func (i *Incident) warnOfSplit(now time.Time, why string) {
 	}
 }
 
-// Among returns those of some paths on which the incident lets packets pass, but loses or delays them.
+// Among returns those of the given paths on which the incident loses or delays packets, but lets some pass.
 func (i *Incident) Among(paths []Path) (own []Path) {
 	if len(paths) == 0 || i.Cause.IsLocal() || i.Silent || i.Traits().Condition {
 		return nil

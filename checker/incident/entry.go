@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// One incident is the entry of an outage in the record. This file stores the toll of the outage there, and adds its changes
-// to the timeline. No decision about an incident reads the toll.
+// One incident, the entry, represents an outage in the history. This file stores the impact of the outage in that incident, and adds
+// the changes to its timeline.
 
 // StoreAlarm stores the alarms of an outage in its entry.
 func (i *Incident) StoreAlarm(now time.Time, a outage.Alarm) {
@@ -44,10 +44,11 @@ func (i *Incident) StoreReset(now time.Time, r outage.Reset) {
 	}
 }
 
-// CorrectEntry returns the entry of an outage, which may be nil. On paths that busy hosts already hold up, a cut gets its incident
-// only after its alarm, and the older incident of those delays has become the entry. The cut then takes the outage over.
+// CorrectEntry returns the incident that should be the entry of an outage, given the present entry, which may be nil. If busy hosts
+// already delay some paths, a partition on those paths gets its incident only after the alarm, and the older incident about the
+// delays becomes the entry. The partition then takes the outage over, so that the history names the real cause.
 func (o Open) CorrectEntry(now time.Time, entry *Incident) *Incident {
-	if entry == nil || !entry.Alarm.Lasts() || !entry.onlyHoldsUp() || entry.hasFenced(now) {
+	if entry == nil || !entry.Alarm.Lasts() || !entry.onlyStallsOrDelays() || entry.hasFenced(now) {
 		return entry
 	}
 
@@ -76,14 +77,14 @@ func (o Open) Holder(r *outage.Reset) *Incident {
 	return o.first(func(i *Incident) bool { return i.Has(r) })
 }
 
-// Alarmed returns the entry of the outage whose alarm lasted at a time, or nil.
+// Alarmed returns the entry of the outage whose alarms span a given time, or nil.
 func (o Open) Alarmed(at time.Time) *Incident {
 	return o.first(func(i *Incident) bool {
 		return i.Alarm.Raised() && i.Alarm.Starts[0].Before(at) && !i.Alarm.Last.Before(at)
 	})
 }
 
-// WithKey returns the incident that has a key, or else one that has had it, or nil.
+// WithKey returns the incident that has a key, or else an incident that formerly had the key, or nil.
 func (o Open) WithKey(key string) *Incident {
 	if i := o.first(func(i *Incident) bool { return i.Key == key }); i != nil {
 		return i
@@ -105,7 +106,7 @@ func (o Open) first(meets func(*Incident) bool) *Incident {
 // HasKey reports whether an incident has a key, or has had it.
 func (i *Incident) HasKey(key string) bool { return i.Key == key || slices.Contains(i.Former, key) }
 
-// IsPartOf reports whether an incident belongs to the outage of an entry. Several may have had its key.
+// IsPartOf reports whether an incident belongs to the outage of an entry. Keys are reused, so the times must overlap too.
 func (i *Incident) IsPartOf(entry Incident) bool {
 	overlap := (entry.Ended.IsZero() || i.Opened.Before(entry.Ended)) && (i.Ended.IsZero() || entry.Since.Before(i.Ended))
 

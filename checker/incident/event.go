@@ -30,13 +30,13 @@ const (
 	EventCause      EventKind = "cause"      // its cause has changed
 	EventReason     EventKind = "reason"     // counters or routes explain it
 	EventPressure   EventKind = "pressure"   // what the programs of a host waited for explains a stall
-	EventDanger     EventKind = "danger"     // it is paged before it has cost anything
-	EventTolerated  EventKind = "tolerated"  // Corosync now tolerates its line
+	EventDanger     EventKind = "danger"     // it is critical before it has cost a member or quorum
+	EventTolerated  EventKind = "tolerated"  // Corosync now tolerates its persistent fault
 	EventUnmeasured EventKind = "unmeasured" // the agent did not run
 	EventClear      EventKind = "clear"      // its danger is over
-	EventReturned   EventKind = "returned"   // its fault has come back in the calm period
+	EventReturned   EventKind = "returned"   // its fault has recurred in the recovery period
 	EventRemoved    EventKind = "removed"    // its nodes or its link have left corosync.conf
-	EventMerged     EventKind = "merged"     // another incident has taken it in
+	EventMerged     EventKind = "merged"     // it was merged into another incident
 )
 
 // The kinds of events that are about the cluster.

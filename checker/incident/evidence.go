@@ -29,7 +29,7 @@ type Evidence struct {
 	// A link that loses the share FailingLoss or more cannot replace another one. Zero means 1 %.
 	FailingLoss float64
 
-	// GapPasses is the longest gap that pages nobody. A longer silence is a cut.
+	// GapPasses is the longest gap that pages nobody. A path that is silent for longer is cut.
 	GapPasses time.Duration
 
 	// Reformed is true in the Step in which Corosync forms a new ring with the same members.
@@ -55,23 +55,24 @@ type Evidence struct {
 	// FullPorts returns the nodes whose own ports on a link have a full queue. It may be nil.
 	FullPorts func(link int) []uint32
 
-	// BadLine is the key of the incident whose loss or delay keeps the ring from settling, or "". It explains the countdowns.
+	// BadLine is the key of the incident whose packet loss or latency keeps the ring from settling, or "". That incident explains
+	// all countdowns.
 	BadLine string
 
 	// Unjoined says that this node's Corosync does not run, so that no node is a member.
 	Unjoined bool
 
-	// UnprobedFor is how long a cut may take to show on the paths that no probes take, if its place depends on them.
+	// UnprobedFor is how long a cut may take to show on paths without probes, if its place depends on those paths.
 	UnprobedFor time.Duration
 
 	Division    *Division // nil: the membership is not in question
 	Stopped     []uint32  // members whose Corosync has been gone for as long as a cut
-	TooBadForHA []Path    // an armed HA would not bear them alone
+	TooBadForHA []Path    // too unreliable to be the only link of an armed HA
 
-	// Rebooting are the nodes that a bad line has fenced, until they have joined again.
+	// Rebooting are the nodes that were fenced because of a degraded link, until they have rejoined.
 	Rebooting []uint32
 
-	// Entry is the key of the incident that is the entry of an outage that lasts, or "".
+	// Entry is the key of the incident that represents a continuing outage, or "". That incident stays critical.
 	Entry string
 }
 
@@ -123,14 +124,15 @@ type Symptom struct {
 	Past *PastVerdict
 }
 
-// PastVerdict is how a fault was judged when it was last measured.
+// PastVerdict is the kind and the level that a fault had when it was last measured.
 type PastVerdict struct {
 	Kind  policy.Kind
 	Level policy.Level
 }
 
-// settles returns how long it takes from the first symptom until all nodes have the same evidence. Nodes detect loss and delay at different
-// times. Low loss takes longer to show, and large packets and those of other flows are sent rarely.
+// settles returns how long it takes from the first symptom until all nodes have the same evidence. An incident that opened earlier
+// could get different keys on different nodes. Low packet loss takes longer to show, and probes with large packets or on other flows
+// are rare.
 func (x Symptom) settles() time.Duration {
 	switch x.Cause {
 	case Loss:
@@ -143,7 +145,7 @@ func (x Symptom) settles() time.Duration {
 	return settleFor
 }
 
-// Cost is something that the ring has just lost: a member, quorum, its ability to settle, or else the token.
+// Cost is damage to the ring: a lost member, lost quorum, a failure to settle, or else a token timeout.
 type Cost struct {
 	At     time.Time
 	Node   uint32 // the member; 0: none
@@ -168,7 +170,7 @@ type PeerIncident struct {
 	Warned time.Time
 	Paged  time.Time
 	Calm   time.Duration
-	Hurts  bool // The peer's own loss analysis has found that its line costs tokens.
+	Hurts  bool // The peer's own loss analysis has found that the persistent fault causes token timeouts.
 }
 
 // PairState describes whether two nodes reach each other on any link.

@@ -7,7 +7,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// fault is one explanation of bad paths. It is made anew in each Step, without a look at the incidents.
+// fault is one explanation of bad paths. Faults are derived anew in each Step, independently of the incidents.
 type fault struct {
 	place Place
 	kind  kind
@@ -19,8 +19,8 @@ type fault struct {
 	whole bool
 }
 
-// The paths of one cut fall silent within cutWithin. Those of one impairment may show it impairedWithin apart, because
-// it takes many probes to see it.
+// The paths of one cut fall silent within cutWithin of each other. Packet loss or latency can show up to impairedWithin apart on its
+// paths, because detecting it takes many probes.
 const (
 	cutWithin      = time.Second
 	impairedWithin = 10 * time.Second
@@ -64,8 +64,8 @@ func explain(e *Evidence, bad badPaths) []fault {
 	return all
 }
 
-// withoutHiccups leaves out the short gaps that have ended or have only just begun, while other paths stay silent. A busy
-// host has them all the time, and one that comes with a cut would add its paths to the place.
+// withoutHiccups omits short gaps that have ended or only just begun, while other paths stay silent. A busy host has such gaps all
+// the time, and a gap that coincides with a cut would add its paths to the place of the cut.
 func withoutHiccups(e *Evidence, bad badPaths) badPaths {
 	var newest time.Time // the onset of a silence that lasts
 	for k := range bad {
@@ -90,7 +90,8 @@ func withoutHiccups(e *Evidence, bad badPaths) badPaths {
 // Cuts that begin within sameMoment have one cause.
 const sameMoment = 200 * time.Millisecond
 
-// joinCoincident makes one fault of a whole cut and those that began with it on the same link: they are behind one switch.
+// joinCoincident merges a whole cut with the cuts that began at the same moment on the same link. Their nodes are most likely behind
+// one switch.
 func joinCoincident(cuts []fault) []fault {
 	var joined []fault
 	for _, f := range cuts {

@@ -19,7 +19,7 @@ type Fault struct {
 	Past format.Text `json:"past"`
 }
 
-// HAFault is a fault of Proxmox VE's HA that resets no node.
+// HAFault is a fault of Proxmox VE's HA that gets no node fenced.
 type HAFault string
 
 // The faults of HA. The last three are the manager's words for the state in which guests stay.
@@ -92,8 +92,8 @@ const (
 	EffectLastLink    EffectKind = "last-link"    // no other link works there
 	EffectOutlook     EffectKind = "outlook"      // Incident.Outlook has the figures
 	EffectFlaps       EffectKind = "flaps"        // Line.Flaps or the Verdict has the number
-	EffectAtStake     EffectKind = "at-stake"     // what a further failure would cost
-	EffectMayFence    EffectKind = "may-fence"    // the link is too bad for HA, and must not become the last one
+	EffectAtStake     EffectKind = "at-stake"     // the impact of a further failure
+	EffectMayFence    EffectKind = "may-fence"    // the link is too unreliable for HA, and must not become the only one
 	EffectOutcome     EffectKind = "outcome"      // the Outcome of the Report has the figures
 	EffectCountdown   EffectKind = "countdown"    // a watchdog counts down; see Incident.Resets
 	EffectReset       EffectKind = "reset"        // what came of a countdown

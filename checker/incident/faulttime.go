@@ -10,10 +10,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file says when the fault of an incident began and ended, and whether it is repaired. It is pure.
+// This file determines when the fault of an incident began and ended, and whether it is repaired.
 
-// Period is the time of a fault itself. The other times of an incident are those of its alert: they include the time that the
-// fault took to show, and its effects on the ring. Span reads a Period.
+// Period is the time of a fault itself. The other times of an incident are those of its alert, which include the delay of detection
+// and the effects on the ring. Use Span to read a Period.
 type Period struct {
 	// From is the first lost packet or gap. It is zero if that is the incident's Since.
 	From time.Time `json:"from,omitzero"`
@@ -35,7 +35,7 @@ type Period struct {
 	Opened time.Time `json:"opened,omitzero"`
 }
 
-// Span returns the beginning of an incident's fault, and its last sign. Lists, pages and messages all show these two times.
+// Span returns the beginning of an incident's fault, and its last sign. All lists, pages and notifications show these two times.
 func Span(i *Incident) (from, to time.Time) {
 	from = cmp.Or(i.Period.From, i.Since)
 	to = cmp.Or(i.Period.To, i.Since.Add(evidentFor(i)))
@@ -43,7 +43,7 @@ func Span(i *Incident) (from, to time.Time) {
 	return from, instants.Later(from, to)
 }
 
-// Lasted returns how long the fault of an incident has lasted, without the calm period.
+// Lasted returns how long the fault of an incident has lasted, without the recovery period.
 func Lasted(i *Incident) time.Duration {
 	from, to := Span(i)
 
@@ -53,8 +53,8 @@ func Lasted(i *Incident) time.Duration {
 // rejoinWithin is how long after the end of a cut the ring may need to take all nodes back.
 const rejoinWithin = 10 * time.Second
 
-// evidentFor returns how long an incident has had evidence. A single cut lasted for as long as nothing passed, although its
-// incident has evidence until the ring is whole again.
+// evidentFor returns how long an incident has had evidence. For a single cut it returns the length of the gap, because the evidence
+// continues until the ring has re-formed, which is longer than the fault.
 func evidentFor(i *Incident) time.Duration {
 	evident := max(cmp.Or(i.Warned, i.Ended).Sub(i.Since), 0)
 
@@ -66,7 +66,7 @@ func evidentFor(i *Incident) time.Duration {
 	return evident
 }
 
-// prolong moves the last sign of the fault to a symptom, unless that is only an effect, or the record has exact times for it.
+// prolong moves the last sign of the fault to a symptom, unless the symptom is only an effect, or a more exact time is known.
 func (i *Incident) prolong(now time.Time, x Symptom) {
 	switch {
 	case x.Cause == Stall:
@@ -75,12 +75,14 @@ func (i *Incident) prolong(now time.Time, x Symptom) {
 		i.flowsTimed = true
 		i.seenAt(x.Last)
 	case x.Cause == Flows && i.flowsTimed, x.Cause == Cut, x.Cause == Loss && i.Period.Loss.Lost > 0:
+		// These have more exact sources: the last lost packet of the flow, prolongCut, and the periods of the paths.
 	case x.Cause == i.Cause, i.Cause == Unknown && x.Cause != Knet:
 		i.seenAt(now)
 	}
 }
 
-// prolongStall notes a stall when it first shows, or grows. Its symptoms outlast it by some seconds.
+// prolongStall records a stall when it first shows, or grows. Its symptom is repeated for some seconds afterwards, which must not
+// count as more stalling.
 func (i *Incident) prolongStall(now time.Time, length time.Duration) {
 	if now.Sub(i.stalled) < breakFor && length <= i.stallLength {
 		return
@@ -93,8 +95,8 @@ func (i *Incident) prolongStall(now time.Time, length time.Duration) {
 	}
 }
 
-// prolongCut moves the last sign of the fault to the end of a path's gap, which a peer tells a little later. Any busy host or lossy
-// line has short gaps, so these count only if the fault has had no others.
+// prolongCut moves the last sign of the fault to the end of a path's gap, which a peer reports with a delay. Any busy host or lossy
+// link has short gaps, so those count only if the fault has had no longer gaps.
 func (i *Incident) prolongCut(now time.Time, x Symptom, b *badPath) {
 	least := breakFor
 	if i.Cause == Cut {
@@ -125,9 +127,10 @@ func (i *Incident) absorbPeriod(part *Incident) {
 	}
 }
 
-// followPeriod adds the signs that are no symptoms: unusual round trips, the gaps of a line, and the periods of the paths.
+// followPeriod updates the Period from evidence other than symptoms: unusual latency, the gaps of a persistent fault, and the
+// periods of the paths.
 func (s *State) followPeriod(e *Evidence, i *Incident) {
-	// The rise after a queue takes most of a minute to fade.
+	// After congestion, the mean latency takes most of a minute to fall. It counts only while the paths still show the fault.
 	if i.Unusual != nil && !i.Verdict.Repaired && (!HasQueue(i) || slices.ContainsFunc(i.courses(e.Periods), i.showsIn)) {
 		i.seenAt(e.Now)
 	}
@@ -144,7 +147,7 @@ func (s *State) followPeriod(e *Evidence, i *Incident) {
 	}
 }
 
-// EndOfPrevious returns the last sign of the faults that the place of an incident had before. It is zero if there were none.
+// EndOfPrevious returns the last sign of the earlier faults at the place of an incident, or zero if there were none.
 func EndOfPrevious(i *Incident, past []Incident) (end time.Time) {
 	for k := range past {
 		if o := &past[k]; o.Key == i.Key && !o.Ended.IsZero() && o.firstOpened().Before(i.firstOpened()) {

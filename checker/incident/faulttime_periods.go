@@ -11,10 +11,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file takes the times and the count of a loss or a queue from the periods of its paths. Symptoms show seconds or
-// minutes late, and outlast the fault.
+// This file takes the times and the packet counts of packet loss or congestion from the periods of the paths (package period).
+// Symptoms are too inexact for that: they show seconds or minutes late, and outlast the fault.
 
-// followPaths updates the Period. The fault has not begun before the previous one at its place has ended.
+// followPaths updates the Period from the periods of the paths. earliest is the end of the previous fault at the same place, before
+// which this fault cannot have begun.
 func (i *Incident) followPaths(account *period.Account, earliest time.Time) {
 	var from, to time.Time
 	courses := i.courses(account)
@@ -28,7 +29,8 @@ func (i *Incident) followPaths(account *period.Account, earliest time.Time) {
 		return
 	}
 
-	// Since may be the beginning of a whole record, from which the loss analysis has counted.
+	// Since can be too early: it may be the start of all the measurements that the loss analysis has used. The periods may correct
+	// it to a later time, unless the fault has shown in other ways too.
 	from = instants.Later(from, earliest)
 	begin := from
 	if otherSigns := i.WorstGap.Duration() >= breakFor || i.Queue.Longest > 0; otherSigns || !i.mayBeginLater(courses) {
@@ -36,22 +38,26 @@ func (i *Incident) followPaths(account *period.Account, earliest time.Time) {
 	}
 	i.Period.From = begin
 
-	const queueFades = 15 * time.Second // The symptoms of a queue may outlast it by that much.
-	if HasQueue(i) && i.Period.To.Sub(to) < queueFades || i.Period.To.Equal(i.ofPeriods.To) {
+	const queueFades = 15 * time.Second // The symptoms of congestion may outlast it by that much.
+
+	// The end normally only moves forward. It moves back if it came from late symptoms of congestion, or from periods that have been
+	// corrected.
+	if (HasQueue(i) && i.Period.To.Sub(to) < queueFades) || i.Period.To.Equal(i.ofPeriods.To) {
 		i.Period.To = to
 	}
 	i.ofPeriods = policy.Span{From: from, To: to}
 	i.seenAt(to)
 }
 
-// mayBeginLater reports whether the beginning of the fault is unknown, or comes from periods that the account still has.
+// mayBeginLater reports whether the periods may move the start of the fault to a later time. That is so if the start is unknown, or
+// came from periods that the account still has. Otherwise the start would drift as the account forgets old periods.
 func (i *Incident) mayBeginLater(courses []*period.Course) bool {
 	forgotten := func(c *period.Course) bool { return len(c.Past) > 0 && c.Past[0].From.After(i.Period.From) }
 
-	return i.Period.From.IsZero() || i.Period.From.Equal(i.ofPeriods.From) && !slices.ContainsFunc(courses, forgotten)
+	return i.Period.From.IsZero() || (i.Period.From.Equal(i.ofPeriods.From) && !slices.ContainsFunc(courses, forgotten))
 }
 
-// courses returns those of the paths between the ends of the incident.
+// courses returns the histories of the paths between the ends of the incident.
 func (i *Incident) courses(account *period.Account) (all []*period.Course) {
 	if account == nil || !i.Cause.IsLossOrDelay() {
 		return nil
@@ -72,10 +78,10 @@ func (i *Incident) Joins(p Path) bool {
 
 	namesNone := len(i.Ends) == 0 || len(i.Across) == 0
 
-	return i.Place.Concerns(p) && (namesNone || named(p.A) && named(p.B))
+	return i.Place.Concerns(p) && (namesNone || (named(p.A) && named(p.B)))
 }
 
-// timesOfQueue returns the time of the periods in which packets have waited for a good part of the longest wait.
+// timesOfQueue returns the span of the periods whose added latency was at least an eighth of the longest wait.
 func (i *Incident) timesOfQueue(courses []*period.Course) (from, to time.Time) {
 	const waitedShare = 8
 
@@ -121,7 +127,8 @@ func (i *Incident) countLoss(courses []*period.Course) (from, to time.Time) {
 		}
 	}
 
-	// The account forgets old periods, and begins anew after a restart.
+	// The account forgets old periods, and begins anew after a restart. Keep the stored count unless the new count covers the whole
+	// fault, or is higher.
 	if reachesBack := !from.After(first.Add(timeError)); whole.Lost > 0 && (reachesBack || whole.Lost > i.Period.Loss.Lost) {
 		if i.Period.Loss.Lost == 0 {
 			i.Period.LossBefore = lossBefore(courses, from)
@@ -159,7 +166,8 @@ func lossBefore(courses []*period.Course, from time.Time) float64 {
 	return sum.Ratio()
 }
 
-// lossHasStopped reports whether the paths have been without the loss of the fault for longer than chance explains.
+// lossHasStopped reports whether the paths have been free of the fault's packet loss for longer than chance explains: at the old
+// rate they would have lost missedPackets, or stoppedAfter has passed.
 func (i *Incident) lossHasStopped(courses []*period.Course) bool {
 	const missedPackets, stoppedAfter = 20, 30 * time.Minute
 
@@ -174,14 +182,15 @@ func (i *Incident) lossHasStopped(courses []*period.Course) bool {
 	return i.Period.Loss.Ratio()*float64(since.Sent) >= missedPackets || since.Over.Duration() > stoppedAfter*time.Duration(len(courses))
 }
 
-// lineIsRepaired reports whether the periods show that a loss or a queue has ended. Its symptoms and its forecast outlast it.
-// A fault that has paused before may come back, so only the policy can tell that it has ended.
+// lineIsRepaired reports whether the periods show that packet loss or congestion has ended. Its symptoms and its forecast outlast
+// the repair. A fault that has paused before may return, so such a fault ends only with its recovery period.
 func (i *Incident) lineIsRepaired(e *Evidence) bool {
+	// A path to a fenced node is down because the node reboots, which says nothing about the link.
 	courses := slices.DeleteFunc(i.courses(e.Periods), func(c *period.Course) bool {
 		return c.IsDown && (slices.Contains(e.Rebooting, c.Path.A) || slices.Contains(e.Rebooting, c.Path.B))
 	})
 	counted := i.Period.Loss.Lost > 0
-	if len(courses) == 0 || !counted && i.Queue.Longest == 0 {
+	if len(courses) == 0 || (!counted && i.Queue.Longest == 0) {
 		return false
 	}
 
@@ -197,10 +206,10 @@ func (i *Incident) lineIsRepaired(e *Evidence) bool {
 
 	ended := func(c *period.Course) bool { return len(c.Past) > 0 && c.Present.From.After(from) }
 
-	return counted && i.lossHasStopped(courses) || !counted && slices.ContainsFunc(courses, ended)
+	return (counted && i.lossHasStopped(courses)) || (!counted && slices.ContainsFunc(courses, ended))
 }
 
-// showsIn reports whether a path is not sound now, or still has the unusual round trips of the incident.
+// showsIn reports whether a path is unhealthy now, or still has the unusual latency of the incident.
 func (i *Incident) showsIn(c *period.Course) bool {
 	raised := i.Unusual != nil && (c.Present.RoundTrip.Typical-i.Unusual.Usual.Mean).Duration() >= policy.UnusualDelay/2
 

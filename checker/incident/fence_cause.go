@@ -8,9 +8,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// An incident stays open for minutes after a fence, until the guests run again. Meanwhile nodes boot, busy hosts stall, and
-// other faults may come to the same place. The cause and the place of the open incident must follow these, because its advice
-// depends on them. The record must not, so this file keeps the fault that has fenced the nodes.
+// An incident stays open for minutes after fencing, until the guests run again. Meanwhile nodes boot, busy hosts stall, and other
+// faults may occur at the same place. The cause and the place of the open incident must follow those faults, because its recommended
+// action depends on them. The history must not, so this file preserves the fault that got the nodes fenced.
 
 // FenceCause is the fault of the network as it was when it fenced nodes.
 type FenceCause struct {
@@ -22,7 +22,7 @@ type FenceCause struct {
 	Reason string   `json:"reason,omitempty"`
 	Period Period   `json:"period,omitzero"`
 
-	// Returned is that of the incident. It changes when another fault wakes the incident.
+	// Returned is a copy of Incident.Returned, which changes when another fault reactivates the incident.
 	Returned time.Time `json:"returned,omitzero"`
 }
 
@@ -34,48 +34,54 @@ const (
 	staleFor = 30 * time.Second
 )
 
-// hasFenced reports whether the incident has a fence. A countdown whose time has passed counts, because a node that boots needs
-// some seconds to learn what became of it. With the zero time, only known fences count.
+// hasFenced reports whether a node was fenced in the incident. An expired countdown counts too, because a rebooted node needs some
+// seconds to learn its outcome. With the zero time, only known fencing counts.
 func (i *Incident) hasFenced(now time.Time) bool {
 	return slices.ContainsFunc(i.Resets, func(r outage.Reset) bool {
-		return r.Fenced() || r.Running() && !r.At.IsZero() && now.After(r.At)
+		return r.Fenced() || (r.Running() && !r.At.IsZero() && now.After(r.At))
 	})
 }
 
 // fencedByNetwork reports whether a fault of the network has fenced nodes in this incident.
 func (i *Incident) fencedByNetwork() bool { return i.FenceCause != nil && i.hasFenced(time.Time{}) }
 
-// noteFenceCause updates the FenceCause from the diagnosis and the words of the last Step.
+// noteFenceCause updates the FenceCause from the cause and the text of the last Step. It follows the incident during a countdown,
+// and is frozen once the incident turns to another fault after the fencing.
 func (i *Incident) noteFenceCause(now time.Time) {
 	kept, fenced := i.FenceCause, i.hasFenced(now)
 	ofNetwork := i.Cause != Unknown && !i.Cause.IsLocal()
 
 	switch {
-	case fenced && kept != nil && !kept.describes(i): // The incident has turned to another fault.
-	case fenced && kept == nil && i.Returned.After(i.Resets[0].Since): // The present fault began after the countdown.
+	case fenced && kept != nil && !kept.describes(i):
+		// The incident has turned to another fault. Keep the old one.
+	case fenced && kept == nil && i.Returned.After(i.Resets[0].Since):
+		// The present fault began after the countdown, so it cannot have caused the fencing.
 	case !fenced && !i.Counting():
 		i.FenceCause = nil
 	case ofNetwork:
 		i.FenceCause = &FenceCause{i.Cause, i.Place, i.Ends, i.Across, i.Fault, i.Reason, i.Period, i.Returned}
 		i.FenceCause.Period.From, i.FenceCause.Period.To = Span(i)
-	case i.Cause != Stall: // A fault of the node itself is about to fence it.
+	case i.Cause != Stall:
+		// A fault of the node itself is about to get it fenced, so the network is not to blame. A stall does not clear the cause,
+		// because busy hosts stall during any outage.
 		i.FenceCause = nil
 	}
 }
 
-// describes reports whether an incident still has that cause and that place, and no later fault has woken it.
+// describes reports whether an incident still has this cause and this place, and no later fault has reactivated it.
 func (c *FenceCause) describes(i *Incident) bool {
 	return c.Cause == i.Cause && c.Place.Key() == i.Place.Key() && c.Returned.Equal(i.Returned)
 }
 
 // continuesIn reports whether the present fault of an incident is the same one, or what a partial repair has left of it.
 func (c *FenceCause) continuesIn(i *Incident) bool {
-	sameKind := c.Cause == i.Cause || c.Cause.IsLossOrDelay() && i.Cause.IsLossOrDelay()
+	sameKind := c.Cause == i.Cause || (c.Cause.IsLossOrDelay() && i.Cause.IsLossOrDelay())
 
 	return sameKind && c.Place.contains(i.Place)
 }
 
-// holdPeriod takes back the changes of this Step to the times of a fault that has fenced nodes, unless that fault goes on.
+// holdPeriod undoes this Step's changes to the times of a fault that got nodes fenced, unless that fault really continues. The gaps
+// and the stale statistics of rebooting nodes would otherwise prolong the fault.
 func (s *State) holdPeriod(e *Evidence, i *Incident) {
 	if i.FenceCause == nil || !i.hasFenced(e.Now) {
 		return
@@ -87,8 +93,8 @@ func (s *State) holdPeriod(e *Evidence, i *Incident) {
 		i.bootingAt = e.Now
 	}
 
-	// After a pause, a sign belongs to the fault only if that is a danger again, or was still there when the nodes had booted.
-	// A cut has a sign in every Step, and any busy host has short gaps.
+	// After a pause, a new sign belongs to the old fault only if it endangers the cluster again, or was still present when the nodes
+	// had booted. A cut is allowed a shorter pause: a real cut shows in every Step, while any busy host has short gaps.
 	pause, again := faultPause, i.Endangers(e.Now) || i.Silent
 	if kept.Cause == Cut {
 		pause, again = badFor, i.Silent
@@ -98,15 +104,15 @@ func (s *State) holdPeriod(e *Evidence, i *Incident) {
 	stillThere := kept.continuesIn(i) && e.Now.Sub(i.bootingAt) <= faultPause
 	present := !booting && e.Now.Sub(i.Period.To) <= activeFor
 
-	if continuous || present && (stillThere || again) {
+	if continuous || (present && (stillThere || again)) {
 		i.Period.From = kept.Period.From
 		kept.Period = i.Period
 	}
 	i.Period, i.FenceCause = kept.Period, &kept
 }
 
-// restoreFenceCause gives an incident that has fenced nodes the cause, the place and the words of the fault that did so. The
-// title names a later fault at its end.
+// restoreFenceCause gives an incident the cause, the place and the text of the fault that got nodes fenced, for the history. A later
+// fault is appended to the title.
 func (i *Incident) restoreFenceCause() {
 	kept := i.FenceCause
 	i.FenceCause = nil
@@ -132,7 +138,8 @@ func (i *Incident) restoreFenceCause() {
 	}
 }
 
-// endsWithFence reports whether loss or delay was last seen when it fenced a node. Its paths were not measured afterwards.
+// endsWithFence reports whether packet loss or latency was last seen when a node was fenced. Its paths could not be measured
+// afterwards, so the fault may have lasted longer.
 func (i *Incident) endsWithFence(to time.Time) bool {
 	return i.Cause.IsLossOrDelay() && slices.ContainsFunc(i.Resets, func(r outage.Reset) bool {
 		return r.Fenced() && to.Sub(r.At).Abs() <= activeFor

@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Figure has the numbers that the words of an incident and all views show. The measurements change with each packet, faster than
-// anybody reads. So a Figure stays for FigureStays, unless the fault changes.
+// Figure has the numbers that the text of an incident and all views show. The measurements change with each packet, faster than
+// anybody can read. A Figure is therefore kept for FigureStays, unless the fault changes.
 type Figure struct {
 	// At is when it was taken.
 	At time.Time `json:"at"`
@@ -16,7 +16,7 @@ type Figure struct {
 	// Wait is how much longer than usual a round trip takes. For jitter it is the longest wait since the Figure before.
 	Wait format.Seconds `json:"wait,omitempty"`
 
-	// Loss is that of the present period. It is zero while the paths are sound.
+	// Loss is the packet loss in the present period. It is zero while the paths are healthy.
 	Loss          period.Count  `json:"loss,omitzero"`
 	Interruptions Interruptions `json:"spells,omitzero"`
 
@@ -30,7 +30,8 @@ const FigureStays = 10 * time.Second
 // A fault has changed if one of its numbers differs by this factor.
 const figureChangesBy = 1.5
 
-// Next returns the Figure to show, given the present measurements. jitters says that their wait is only one of many.
+// Next returns the Figure to show, given the present measurements. jitters says that the latency varies widely, so that the longest
+// recent wait is shown instead of the last.
 func (f Figure) Next(present Figure, jitters bool) Figure {
 	f.longest = max(f.longest, present.Wait)
 
@@ -47,7 +48,8 @@ func (f Figure) Next(present Figure, jitters bool) Figure {
 	return present
 }
 
-// changesTo reports whether the present measurements are those of another fault. A wait that falls has to prove that.
+// changesTo reports whether the measurements have changed enough to replace the Figure early. A rise in latency does so at once, but
+// a fall has to wait for FigureStays.
 func (f Figure) changesTo(present Figure) bool {
 	grows := func(from, to format.Seconds) bool { return float64(to) > figureChangesBy*float64(from) }
 	was, is := f.Interruptions, present.Interruptions
@@ -56,7 +58,8 @@ func (f Figure) changesTo(present Figure) bool {
 		(was.Count == 0) != (is.Count == 0) || grows(was.LongestGap, is.LongestGap) || grows(was.LongestDelay, is.LongestDelay)
 }
 
-// Shows reports whether the Figure may stand for a loss. Each node holds its own, and two of them must not be far apart.
+// Shows reports whether the Figure is close enough to a measured packet loss. Each node keeps its own Figure, and the narrow
+// tolerance keeps the nodes from showing different numbers.
 func (f Figure) Shows(loss period.Count) bool {
 	const within = 1.08
 

@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// grade determines the cause and the severity of every incident, and whether it is over.
+// grade determines the cause and the severity of every incident, and moves those that have ended to the past. An incident that never
+// became a warning is dropped.
 func (s *State) grade(e *Evidence) {
 	var open []Incident
 	for _, i := range s.Open {
@@ -30,7 +31,7 @@ func (s *State) grade(e *Evidence) {
 	s.Open = open
 }
 
-// reopen opens a new incident for a persistent fault or an unusual place whose incident has ended in this Step. Otherwise the
+// reopen opens a new incident for a persistent fault or for unusual latency whose incident has ended in this Step. Otherwise the
 // cluster would count as safe until the next Step.
 func (s *State) reopen(e *Evidence) {
 	if len(s.Past) == 0 || !s.Past[0].Ended.Equal(e.Now) {
@@ -55,7 +56,7 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.consequences(e, s.overtaken(i) || s.besideSplit(e, i))
 	i.noteRemoval(e)
 	i.judgeSilence(e.Now, s.silence(i))
-	i.Outdated = i.recalled.Equal(e.Now) && e.Now.Sub(i.caused) >= breakFor
+	i.Outdated = i.repeatedAt.Equal(e.Now) && e.Now.Sub(i.caused) >= breakFor
 
 	s.judge(e, i)
 	i.judgeCause(e.Now)
@@ -66,11 +67,12 @@ func (s *State) gradeIncident(e *Evidence, i *Incident) {
 	i.classify()
 }
 
-// judgeSilence drops the evidence that a silence has outdated. silence is the time for which none of the incident's paths
-// has carried anything.
+// judgeSilence drops the evidence that a lasting silence has made obsolete. silence is the time for which none of the incident's
+// paths has carried anything.
 func (i *Incident) judgeSilence(now time.Time, silence time.Duration) {
 	i.Silent = silence >= badFor
-	if silence >= deadFor { // earlier causes no longer matter
+	if silence >= deadFor {
+		// The link is dead, however it behaved before.
 		for _, c := range []Cause{Loss, Delay, MTU, Flows} {
 			delete(i.Evidence, c)
 		}
@@ -87,6 +89,7 @@ func (i *Incident) judgeCause(now time.Time) {
 	if cause == i.Cause {
 		return
 	}
+	// A fault that has just recurred is diagnosed anew. Finding the same cause again is not worth a line in the timeline.
 	asBefore := cause == i.causeBefore && now.Sub(i.Returned) < ownWithin
 	if i.Cause != Unknown && !asBefore {
 		i.note(now, EventCause, "the cause is now "+cause.String())
@@ -102,7 +105,8 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	i.Line = cmp.Or(i.Line, i.pastLine)
 	i.Advice, i.Instruction = format.Text{}, Instruction{}
 
-	// The symptom of a stall lasts for seconds, and can open and end an incident in every Step. That would push all others out.
+	// The symptom of a stall lasts for seconds, and can open and end an incident in every Step. Keep only the newest, or these would
+	// push all other incidents out of the list.
 	if len(past) > 0 && i.Cause == Stall && i.repeats(&past[0]) {
 		past = past[1:]
 	}
@@ -110,19 +114,21 @@ func (i *Incident) end(now time.Time, past []Incident) []Incident {
 	return withoutOldest(append([]Incident{*i}, past...))
 }
 
-// repeats reports whether an incident that ends is the same as one that has only just ended, and that had raised no alarm.
+// repeats reports whether an ending incident repeats another that has only just ended without an alarm.
 func (i *Incident) repeats(ended *Incident) bool {
 	same := ended.Key == i.Key && ended.Cause == i.Cause
 
 	return same && i.Ended.Sub(ended.Ended) < badFor && !ended.Alarm.Raised()
 }
 
-// consequences updates what the incident has cost and what it is expected to cost. Nodes that have lost each other
-// do not count if it is overtaken.
+// consequences updates the members and the quorum that the incident has cost, and its outlook. overtaken says that another incident
+// explains why nodes have lost contact, so that this incident does not become critical for it.
 func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	i.Lost = slices.DeleteFunc(slices.Clone(i.Lost), func(node uint32) bool {
 		switch {
 		case !e.configured(node), e.Unjoined:
+			// The node was removed, or this node's Corosync is not running and knows no members. The node is no longer lost, but has
+			// not returned either.
 		case e.Absent(node):
 			return false
 		default:
@@ -137,7 +143,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	active := e.Now.Sub(i.Warned) < badFor
 	parts := active && !overtaken && !i.Usual(e.Now) && i.parted(e)
 	if len(i.Lost) > 0 || i.NoQuorum || parts {
-		i.evident(e.Now)
+		i.noteEvidence(e.Now)
 		i.endanger(e.Now)
 	}
 
@@ -149,8 +155,8 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 	}
 }
 
-// overtaken reports whether an incident has one link, and another link across its place has been cut since. That cut has
-// an incident of its own, which tells what both cost.
+// overtaken reports whether an incident is on one link, and another link across its place has failed since. The later failure has
+// its own incident, which reports the combined impact.
 func (s *State) overtaken(i *Incident) bool {
 	return i.Place.Link != AllLinks && slices.ContainsFunc(s.bad, func(b badPath) bool {
 		otherLink := b.Link != i.Place.Link && i.Place.Separates(b.A, b.B)
@@ -158,7 +164,7 @@ func (s *State) overtaken(i *Incident) bool {
 	})
 }
 
-// besideSplit reports whether an incident is loss or a queue, and another incident divides the cluster without it.
+// besideSplit reports whether an incident is packet loss or latency, while another incident partitions the cluster.
 func (s *State) besideSplit(e *Evidence, i *Incident) bool {
 	if !i.Cause.IsLossOrDelay() || i.Divides(e.Now, e.Division) {
 		return false
@@ -169,7 +175,8 @@ func (s *State) besideSplit(e *Evidence, i *Incident) bool {
 
 // silence returns for how long nothing has passed on any of the incident's bad paths; zero if something passes on one of them.
 func (s *State) silence(i *Incident) time.Duration {
-	if i.Usual(s.At) { // A silent path of its line is the symptom of another incident.
+	if i.Usual(s.At) {
+		// The incident is about a persistent fault that is no worse than usual, so a silent path belongs to another incident.
 		return 0
 	}
 
@@ -186,15 +193,16 @@ func (s *State) silence(i *Incident) time.Duration {
 	return slices.Min(slices.Collect(maps.Values(gaps)))
 }
 
-// cutBeside reports whether a path of a slow fault belongs to the cut of another incident, which spares some of its paths.
+// cutBeside reports whether a path of a degraded link is silent because of another incident, which cuts only some paths of that
+// link.
 func (s *State) cutBeside(slow *Incident, p Path) bool {
 	return (slow.Cause.IsLossOrDelay() || slow.Verdict.Kind == policy.Gap) && slices.ContainsFunc(s.Open, func(cut Incident) bool {
 		return cut.Cause == Cut && cut.Silent && cut.Place.crosses(p) && !cut.Place.crossesAll(slow.seenPaths())
 	})
 }
 
-// parted reports whether more than half of the node pairs across the incident's place have lost each other on all links, of those whose
-// state is known. Behind a shared device, those of one node suffice.
+// parted reports whether most node pairs across the incident's place have lost contact on all links, among the pairs whose state is
+// known. Behind a shared switch, most pairs of one node suffice.
 func (i *Incident) parted(e *Evidence) bool {
 	known, lost := 0, 0
 	gone := func(node uint32) bool { return e.Absent(node) && !slices.Contains(i.Lost, node) } // gone for another reason
@@ -229,10 +237,12 @@ func (i *Incident) mostLikely() Cause {
 		most = max(most, s)
 	}
 	for cause := causes - 1; cause > Unknown; cause-- {
-		if cause == Knet && i.Cause == Cut && i.Bad.Duration() < deadFor { // after a short cut, knet may need longer than the cut lasted
+		if cause == Knet && i.Cause == Cut && i.Bad.Duration() < deadFor {
+			// After a short cut, knet may keep the link down for longer than the cut lasted. That must not replace the cause.
 			break
 		}
-		if cause == Loss && !i.yielded.IsZero() && i.Bad.Duration() < deadFor { // the probes that the cut has lost are still being counted
+		if cause == Loss && !i.replacedLineAt.IsZero() && i.Bad.Duration() < deadFor {
+			// The cut has replaced a persistent fault, and the probes that were lost during the cut still count as packet loss.
 			continue
 		}
 		if s := i.Evidence[cause]; s > 0 && (cause.IsLocal() || 4*s >= most) {

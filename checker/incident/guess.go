@@ -6,8 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// guesses explains the remaining paths by their shape: a line between two sites, a pair of nodes, or the two sides of a
-// split. Paths that began together are one fault if they have the same place, on whichever link.
+// guesses explains the paths that no whole fault explains, by their shape: the link between two sites, a pair of nodes, or the two
+// sides of a partition. Paths that went bad together are one fault if they have the same place, on whichever link.
 func (x *explanation) guesses() []fault {
 	var faults []fault
 	for len(x.open) > 0 {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// hosts opens and continues incidents of nodes themselves.
+// hosts opens and continues the incidents about faults of a node itself, such as a stall or a stopped Corosync.
 func (s *State) hosts(e *Evidence, passed time.Duration) {
 	for _, x := range e.Symptoms {
 		if !x.Cause.IsLocal() || x.harmlessStall() {
@@ -23,15 +23,16 @@ func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 	var silence *Incident
 	for k := range s.Open {
 		i := &s.Open[k]
-		if !slices.Equal(i.Place.Side, place.Side) || place.Link != AllLinks && i.Place.Link != AllLinks && i.Place.Link != place.Link {
+		if !slices.Equal(i.Place.Side, place.Side) || (place.Link != AllLinks && i.Place.Link != AllLinks && i.Place.Link != place.Link) {
 			continue
 		}
-		if i.resting && i.Cause != x.Cause {
-			// A stall, which any busy host has, does not take over the alert or the record of another fault.
-			place.Host = place.Host || x.Cause == Stall && (i.Worst == Critical || i.outweighsStalls())
+		if i.inactive && i.Cause != x.Cause {
+			// The incident is about another fault that has ended. Any busy host stalls, so a stall gets a separate key ("3/host")
+			// instead of taking over the alert and the history of a serious fault.
+			place.Host = place.Host || (x.Cause == Stall && (i.Worst == Critical || i.outweighsStalls()))
 			continue
 		}
-		if i.resting && x.Severity >= Warning {
+		if i.inactive && x.Severity >= Warning {
 			return s.begin(e, i.Named, x.Cause, e.Now.Add(-x.Gap))
 		}
 		if i.Place.Host || i.Cause.IsLocal() {
@@ -42,12 +43,14 @@ func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 
 	switch stalls := s.stalls(); {
 	case silence != nil && silence.dueTo(e.Now, x):
+		// The fault of the node explains why the paths to it are bad. Both are one incident.
 		return silence
 	case x.Cause == Stall && stalls != nil && stalls.Place.Has(x.Path.A):
 		return stalls
 	case x.Severity < Warning:
 		return nil
 	case silence != nil:
+		// The paths to the node have an unrelated incident, so this fault needs a separate key.
 		place.Host = true
 	}
 	return s.begin(e, place, x.Cause, e.Now.Add(-x.Gap))
@@ -55,7 +58,7 @@ func (s *State) hostIncident(e *Evidence, x Symptom) *Incident {
 
 // dueTo reports whether a problem of a node itself explains the bad paths of an incident at that node.
 func (i *Incident) dueTo(now time.Time, x Symptom) bool {
-	// A stall holds up all links of a host. Loss or a cut that has stayed on one link lies in the network.
+	// A stall affects all links of a host. Packet loss or a cut that has stayed on one link lies in the network.
 	onOneLink := i.Place.Link != AllLinks && now.Sub(i.Began()) > x.Gap+timeError
 	if x.Cause == Stall && (onOneLink || i.fencedByNetwork()) {
 		return false
@@ -66,8 +69,8 @@ func (i *Incident) dueTo(now time.Time, x Symptom) bool {
 	return silence && longEnough && now.Sub(i.Began()) < ownWithin+x.Gap
 }
 
-// weighStop records evidence of a Corosync that does not run. Loss or delay that goes on when it runs again is the fault
-// from then on.
+// weighStop records evidence that Corosync is not running. If packet loss or latency continues after Corosync has restarted, that
+// evidence is dropped, because it would otherwise outrank the network fault forever.
 func (i *Incident) weighStop(now time.Time, cause Cause) {
 	switch {
 	case cause == Corosync:

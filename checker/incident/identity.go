@@ -11,12 +11,13 @@ import (
 // Symptoms of loss and delay that begin within gradualWithin can be those of one fault that grows.
 const gradualWithin = time.Minute
 
-// begin opens an incident at a place, or returns the open one with its key, which it wakes.
+// begin opens an incident at a place. If an incident with that key is open, begin returns it instead, and reactivates it if
+// necessary.
 func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *Incident {
 	key := place.Key()
 	if i := s.Open.find(key); i != nil {
-		if i.resting {
-			i.wake(e.Now, place, cause, since)
+		if i.inactive {
+			i.reactivate(e.Now, place, cause, since)
 		}
 		return i
 	}
@@ -45,8 +46,8 @@ func (i *Incident) onPaths() bool {
 	return !i.Cause.IsLocal() && !i.Place.Host && len(i.Place.Side) > 0
 }
 
-// beganWith reports whether something that began at another time can be the incident's fault. It is gradual unless it
-// is a cut.
+// beganWith reports whether something that began at another time can be the same fault as the incident. gradual is false for a cut,
+// which shows on all paths at once, and true for faults that show on one path after another.
 func (i *Incident) beganWith(since time.Time, gradual bool) bool {
 	apart := min(i.Since.Sub(since).Abs(), i.renewed.Sub(since).Abs())
 
@@ -84,13 +85,13 @@ func (i *Incident) HasSeen(p Path) bool {
 	return leads(p.A, p.B) || leads(p.B, p.A)
 }
 
-// ShowsOn reports whether a path belongs to the place of an incident, and is not known to be spared.
+// ShowsOn reports whether a path belongs to the place of an incident, and is not known to be unaffected.
 func (i *Incident) ShowsOn(p Path) bool {
 	return i.Place.Concerns(p) && (len(i.Ends) == 0 || i.Place.Inside || i.HasSeen(p))
 }
 
-// extend gives an incident the place that explains more bad paths together with its own: the proposed one if that does,
-// and otherwise the union of both.
+// extend widens the place of an incident to explain more bad paths. It uses the proposed place if that explains both the old and the
+// new paths, and otherwise the union of both places.
 func (s *State) extend(e *Evidence, i *Incident, proposed Place, more []Path) {
 	paths := slices.Concat(i.seenPaths(), more)
 	if proposed.crossesAll(paths) {
@@ -103,8 +104,8 @@ func (s *State) extend(e *Evidence, i *Incident, proposed Place, more []Path) {
 	s.move(e, i, union)
 }
 
-// move gives an incident another place and its key. It absorbs the incidents that began with it and that this place
-// explains, too. Pointers into s.Open are invalid afterwards.
+// move gives an incident another place, and so another key. The incident absorbs other incidents that began with it and that the new
+// place explains. Pointers into s.Open are invalid afterwards.
 func (s *State) move(e *Evidence, moved *Incident, place Place) {
 	place = place.usual(e.Nodes)
 
@@ -120,7 +121,8 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 	for _, o := range s.Open {
 		switch {
 		case o.Key == formerKey:
-		case o.Key == i.Key && o.resting && o.shown():
+		case o.Key == i.Key && o.inactive && o.shown():
+			// An earlier fault at the new place is still in its recovery period. The moved incident counts as its recurrence.
 			i.Returned, i.renewed = i.Began(), i.Began()
 			i.absorb(o)
 		case o.Key == i.Key, o.partOf(place) && o.beganWith(i.Began(), i.Cause != Cut) && i.mayAbsorb(e.Now, &o):
@@ -136,10 +138,11 @@ func (s *State) move(e *Evidence, moved *Incident, place Place) {
 	s.Open.sort()
 }
 
-// mayAbsorb reports whether another incident that began with this one, and lies in its place, can be the same fault. Stalls and the
-// short delays that they cause show on all paths of their hosts, but explain neither packet loss nor a dead link there.
+// mayAbsorb reports whether another incident that began with this one, and lies within its place, can be the same fault. Stalls and
+// the short delays that they cause show on all paths of their hosts, but explain neither packet loss nor a dead link. An incident
+// with fencing is never absorbed, so that the history keeps its cause.
 func (i *Incident) mayAbsorb(now time.Time, other *Incident) bool {
-	return !other.hasFenced(now) && !(i.onlyHoldsUp() && other.outweighsStalls())
+	return !other.hasFenced(now) && !(i.onlyStallsOrDelays() && other.outweighsStalls())
 }
 
 // partOf reports whether a place explains all that is known of the incident.

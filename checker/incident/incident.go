@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Incident is one fault, from its first symptom to the end of a calm period: what is broken, why, how severe it is, and what it has cost. It
-// has the same Key on every node. A Step does not change Incidents that were returned before.
+// Incident is one fault, from its first symptom to the end of its recovery period: what is broken, why, how severe it is, and what
+// it has cost. It has the same Key on every node. A Step does not change Incidents that were returned before.
 type Incident struct {
 	Key      string      `json:"key"` // describes Named
 	Title    format.Text `json:"title"`
@@ -26,8 +26,8 @@ type Incident struct {
 	Since  time.Time      `json:"since"`          // first symptom
 	Opened time.Time      `json:"opened"`         // when it was first shown here
 	Ended  time.Time      `json:"ended,omitzero"` // zero: open
-	Calm   format.Seconds `json:"calm"`           // calm period after which it ends
-	Warned time.Time      `json:"warned"`         // newest evidence of a warning
+	Calm   format.Seconds `json:"calm"`           // how long the fault must stay away before the incident ends
+	Warned time.Time      `json:"warned"`         // newest evidence that was at least a warning
 	Paged  time.Time      `json:"paged,omitzero"` // newest evidence of something critical
 	Bad    format.Seconds `json:"bad"`            // total time with evidence
 	Quiet  format.Seconds `json:"longest_quiet"`  // longest time between two pieces of evidence
@@ -47,32 +47,32 @@ type Incident struct {
 	Reason      string         `json:"reason,omitempty"`     // what explains it, according to counters, tasks and routes
 	Outlook     *Outlook       `json:"outlook,omitempty"`    // expected losses of the ring if it stays as it is; null: unknown
 	Muted       string         `json:"muted,omitempty"`      // why there are no notifications about it
-	Split       time.Time      `json:"split,omitzero"`       // when the cut began that first divided the cluster; zero: none has
+	Split       time.Time      `json:"split,omitzero"`       // start of the first network partition that it caused; zero: none
 	Timeline    []Event        `json:"timeline"`             // oldest first
 
 	// Fault, Effects and Reason are the parts of Title.
 	Fault   Fault    `json:"fault,omitzero"`
 	Effects []Effect `json:"effects,omitempty"`
 
-	// Returned is when the fault last came back in the calm period. It is zero if it never has.
+	// Returned is when the fault last recurred during the recovery period. It is zero if it never has.
 	Returned time.Time `json:"returned,omitzero"`
 
 	// Removed is when its nodes or its link left corosync.conf, which ends it. It is zero if they have not.
 	Removed time.Time `json:"removed,omitzero"`
 
-	// Toll is zero unless the incident is the entry of an outage in the record: see entry.go.
+	// Toll is zero unless the incident is the entry of an outage, which represents the outage in the history: see entry.go.
 	outage.Toll
 
-	// FenceCause is nil unless a fault of the network lets a watchdog count down or has fenced nodes: see fence_cause.go.
+	// FenceCause is nil unless a network fault has started a fencing countdown or got nodes fenced: see fence_cause.go.
 	FenceCause *FenceCause `json:"fence_cause,omitempty"`
 
-	// PartOf is the key of such an entry, if this incident explains a part of its outage.
+	// PartOf is the key of the entry of an outage, if this incident explains a part of that outage. It then has no alert of its own.
 	PartOf string `json:"part_of,omitempty"`
 
 	// LongestStall is the longest stall of a host that belongs to the incident.
 	LongestStall format.Seconds `json:"longest_stall,omitempty"`
 
-	// OnlyCorosync says that in the newest of those stalls only Corosync stood still, and the rest of its host ran.
+	// OnlyCorosync says that in the newest of those stalls only Corosync stalled, while the rest of its host ran.
 	OnlyCorosync bool `json:"only_corosync,omitempty"`
 
 	// Queue is the queue that delays the packets. It is zero if none is known.
@@ -81,16 +81,16 @@ type Incident struct {
 	// Instruction is the value that Advice puts into words. It is zero once the incident has ended.
 	Instruction Instruction `json:"instruction,omitzero"`
 
-	// Kind is what the incident is about, and Cause the nearest released word for that.
+	// Kind is what the incident is about. Cause is the nearest value that released programs understand.
 	Kind Kind `json:"kind,omitempty"`
 
 	// Peak is zero unless the incident is that of a Condition.
 	Peak Peak `json:"peak,omitzero"`
 
-	// Line is what its paths do to packets over a long time, if that is known.
+	// Line is the persistent packet loss, gaps or delays of its paths, if any are known.
 	Line *PersistentFault `json:"line,omitempty"`
 
-	// Unusual is nil unless the round trips of its paths are unusual for them. It has the figures of the worst path.
+	// Unusual is nil unless the latency of its paths is unusually high. It has the figures of the worst path.
 	Unusual *policy.Rise `json:"unusual,omitempty"`
 
 	// Verdict has the level of its place, and the episodes that have raised it. It is zero for a condition.
@@ -99,22 +99,23 @@ type Incident struct {
 	// Course says whether its fault lasts.
 	Course Course `json:"-"`
 
-	// Steady says that the incident stays open because its Line costs Corosync the token again and again, or is no spare.
+	// Steady says that the incident stays open because its Line is expected to cause token timeouts, or is too lossy for a backup
+	// link.
 	Steady bool `json:"steady,omitempty"`
 
 	// Tolerated says that its Line lasts, and that Corosync tolerates it.
 	Tolerated bool `json:"tolerated,omitempty"`
 
-	// Outdated says that no probes show the fault now, so that the incident rests on its last measurement.
+	// Outdated says that no probes measure the fault now, so that the incident is based on its last measurement.
 	Outdated bool `json:"outdated,omitempty"`
 
-	// Helped is when a setting made the token losses of a Steady incident far rarer, though not rare enough.
+	// Helped is when new timers made the token timeouts of a Steady incident far rarer, though not rare enough.
 	Helped time.Time `json:"helped,omitzero"`
 
 	// Probes is the count of the newest lossy period of its paths. A Line later replaces it.
 	Probes period.Count `json:"probes,omitzero"`
 
-	// Figure has the numbers in its words.
+	// Figure has the numbers that its text shows.
 	Figure Figure `json:"figure,omitzero"`
 
 	// MutedBy is Muted without the reason that a person has typed.
@@ -130,39 +131,39 @@ type Incident struct {
 	Named    Place                    `json:"named"`                 // the place that Key describes
 	Former   []string                 `json:"former_keys,omitempty"` // other keys that it has had, here or on another node
 
-	seen      []Path    // its bad paths since the agent started, sorted
-	part      *Part     // what is broken, if that is less than its Place
-	symptomAt time.Time // of its newest symptom; unlike Warned, losses of the ring and peers do not renew it
-	recalled  time.Time // of its newest symptom that only repeats the last measurement
-	caused    time.Time // of its newest symptom, apart from links that knet has down because of another cause
-	stalled   time.Time // of its newest symptom of a stall
-	stopped   time.Time // of the newest evidence that its Corosync does not run
-	brief     bool      // none of its stalls was long enough for a warning
-	renewed   time.Time // when the newest cut of its place began; zero: at Since
-	heldAt    time.Time // when a peer last found that its line costs tokens
-	yielded   time.Time // when the cut began that has taken the incident over from its Line
+	seen           []Path    // its bad paths since the agent started, sorted
+	part           *Part     // what is broken, if that is less than its Place
+	symptomAt      time.Time // of its newest symptom; unlike Warned, costs and peers' incidents do not renew it
+	repeatedAt     time.Time // of its newest symptom that only repeats the last measurement
+	caused         time.Time // of its newest symptom, apart from links that knet has down because of another cause
+	stalled        time.Time // of its newest symptom of a stall
+	stopped        time.Time // of the newest evidence that its Corosync does not run
+	brief          bool      // none of its stalls was long enough for a warning
+	renewed        time.Time // when the newest cut of its place began; zero: at Since
+	costlyAtPeer   time.Time // when a peer last found that its persistent fault causes token timeouts
+	replacedLineAt time.Time // start of the cut that has replaced a persistent fault under this key; zero: none has
 
 	episodes   []policy.Episode // of this Step
-	endangered time.Time        // when it last divided the cluster, was about to, or let a watchdog count down
+	endangered time.Time        // when it last partitioned the cluster, was about to, or caused a fencing countdown
 	counted    []uint32         // the nodes whose newest countdowns it explains
 	unlinkedAt time.Time        // when knet last had a link down for longer than a flap
 	delayedAt  time.Time        // of its newest symptom of delay
-	pastLine   *PersistentFault // the last one, once the loss analysis no longer finds it
+	pastLine   *PersistentFault // the last Line, once the loss analysis no longer finds it
 
 	unusualAt   time.Time    // when it was last given Unusual
-	pastUnusual *policy.Rise // the last one, once its paths are as usual again
+	pastUnusual *policy.Rise // the last Unusual, once the latency is back to normal
 
 	losing      policy.Span   // of its newest symptoms of loss without a break
-	ofPeriods   policy.Span   // the time that its periods last gave, which they may correct
+	ofPeriods   policy.Span   // the times last taken from the periods of its paths, which may still correct them
 	stallLength time.Duration // of its newest stall
-	flowsTimed  bool          // this node knows when its faulty flows last lost a packet; a peer does not tell that
+	flowsTimed  bool          // this node knows when its faulty flows last lost a packet; bulletins lack that time
 
 	bootingAt time.Time // when nodes that it has fenced were last booting
 
 	lastCounts counts // from before its level fell, or from a file
 
-	resting     bool          // see rest.go
-	causeBefore Cause         // its cause before it last came back
+	inactive    bool          // its evidence has faded, so no new symptom or cost is attributed to it: see inactive.go
+	causeBefore Cause         // its cause before it last recurred
 	gap         time.Duration // WorstGap since the fault last began
 }
 

@@ -49,7 +49,7 @@ func (i *Incident) counts() (all counts) {
 	return all
 }
 
-// setVerdict sets the Verdict. One whose level has fallen counts nothing, so the incident keeps its last counts.
+// setVerdict sets the Verdict. A Verdict at the lowest level has no counts, so the incident keeps its last counts for the JSON.
 func (i *Incident) setVerdict(v policy.Assessment) {
 	var last counts
 	if v.Level == policy.Noted {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/input"
 )
 
-// Instruction is the one thing to do about a fault. It has all that is needed to carry it out, and to put it into words.
+// Instruction is the recommended action for a fault. It has all that is needed to carry the action out, and to put it into words.
 type Instruction struct {
 	// Action is what to do.
 	Action Action `json:"action"`
@@ -26,8 +26,8 @@ type Instruction struct {
 	// Reconnect says that the nodes of Target have lost paths to the others, too, which need repair as well.
 	Reconnect bool `json:"reconnect,omitempty"`
 
-	// MayBeOff are silent nodes that have lost their power or their line if ActionRepair finds nothing to repair.
-	// Beside Running, they are those that do not answer.
+	// MayBeOff are unreachable nodes that may have lost power, if ActionRepair finds nothing to repair. If Running is set, they are
+	// the nodes that do not answer at their management addresses either.
 	MayBeOff []model.NodeRef `json:"may_be_off,omitempty"`
 
 	// MayBeSwitch says that this node has lost all others at once, as each node does when a switch fails.
@@ -66,7 +66,7 @@ type Instruction struct {
 	// Measuring is true just after a change of corosync.conf. Cure is nil until the agent has measured the new setting.
 	Measuring bool `json:"measuring,omitempty"`
 
-	// Disarm says that the paths are too bad for HA, so that it is safer disarmed. HAVersion is then that of
+	// Disarm says that the paths are too unreliable for HA, so that it is safer disarmed. HAVersion is then that of
 	// pve-ha-manager, if it is known.
 	Disarm    bool   `json:"disarm,omitempty"`
 	HAVersion string `json:"ha_version,omitempty"`
@@ -77,7 +77,7 @@ type Instruction struct {
 	// Needed are the nodes that AvoidStopOnThisSide is about.
 	Needed []model.NodeRef `json:"needed,omitempty"`
 
-	// Saves are the nodes whose resets the action prevents.
+	// Saves are the nodes whose fencing the action prevents.
 	Saves []model.NodeRef `json:"saves,omitempty"`
 
 	// Deadline is the time from the Report until the action comes too late for one of them. It is nil if that is unknown.
@@ -138,7 +138,7 @@ const (
 	ActionLimitTraffic     Action = "limit-traffic"      // stop what fills them
 	ActionAlignMTU         Action = "align-mtu"          // set one MTU on all hops
 	ActionRemoveBondMember Action = "remove-bond-member" // take the faulty member out
-	ActionUseBackupLink    Action = "use-backup-link"    // they are too bad for HA: move Corosync's traffic off them, and then repair them
+	ActionUseBackupLink    Action = "use-backup-link"    // they are too unreliable for HA: move Corosync's traffic off them, and then repair them
 )
 
 // The actions on nodes.
@@ -187,7 +187,7 @@ const (
 	ActionReviveHA       Action = "revive-ha" // free a daemon that waits for /etc/pve, or start it
 	ActionReadManagerLog Action = "read-manager-log"
 	ActionOfferNode      Action = "offer-node"   // bring the nodes back, or let the rules allow another one
-	ActionRelieveRing    Action = "relieve-ring" // the paths of the target are the last ones, and too bad for HA: repair the others first
+	ActionRelieveRing    Action = "relieve-ring" // the paths of the target are the last ones, and too unreliable for HA: repair the others first
 	ActionClearError     Action = "clear-error"  // disable the guest, repair it, and start it
 )
 
@@ -197,7 +197,7 @@ const (
 	ActionStartAgent Action = "start-agent"
 
 	ActionEndMaintenance    Action = "end-maintenance" // the command runs on any node, with the name of each node of the target
-	ActionEndRelief         Action = "end-relief"      // undo the emergency step
+	ActionEndRelief         Action = "end-relief"      // undo the emergency timers
 	ActionRepairReplication Action = "repair-replication"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// Kind is what an incident is about. Its Cause says the same less exactly, because that list cannot grow. A later
-// version may add kinds.
+// Kind is what an incident is about. Cause says the same less exactly, because the list of causes cannot grow. A later version may
+// add kinds.
 type Kind string
 
 // The kinds that no Cause names. Each of the others is the word of its cause.
@@ -20,13 +20,13 @@ const (
 	KindHARecovery   Kind = "ha-recovery"
 	KindHAError      Kind = "ha-error"
 
-	KindHALink Kind = "ha-link" // the link that carries Corosync's traffic is too bad for HA
+	KindHALink Kind = "ha-link" // the link that carries Corosync's traffic is too unreliable for HA
 
 	KindHADisarmed Kind = "ha-disarmed" // HA has stayed disarmed
 	KindAgentAway  Kind = "agent-away"  // the agent of a member has stayed away
 
 	KindMaintenance Kind = "maintenance"      // a node has stayed in maintenance
-	KindRelief      Kind = "emergency-timers" // nobody has undone the emergency step
+	KindRelief      Kind = "emergency-timers" // the emergency timers are still set
 	KindReplication Kind = "replication"      // a replication keeps failing
 
 	KindPort    Kind = "port"    // a bond has lost a port, or a port its speed
@@ -60,14 +60,14 @@ type Traits struct {
 	// Finding is the code of the finding that usually shows it.
 	Finding string
 
-	// Once says that its message is not repeated: it can last for weeks, and does not get worse by itself.
+	// Once says that no reminders are sent: the fault can last for weeks, and does not get worse by itself.
 	Once bool
 
-	// Muting says what keeps its messages back.
+	// Muting says what can suppress its notifications.
 	Muting Muting
 }
 
-// Muting says what keeps the messages about an incident back.
+// Muting says what can suppress the notifications about an incident.
 type Muting int
 
 // The values of Muting.
@@ -140,7 +140,7 @@ var allKinds = []Traits{
 		Runbook: haRunbook, Finding: "ha-guest-stuck", Muting: MutedBySilence,
 	},
 
-	// Planned work on a spare link is a likely way into this one.
+	// This is never muted, because planned work on a backup link is a likely way to cause it.
 	{Kind: KindHALink, Cause: Watchdog, Key: "ha/link", Condition: true, Runbook: "ha-link", Finding: "path-loss", Muting: MutedNever},
 
 	// Protection that is missing.

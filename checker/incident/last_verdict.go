@@ -7,20 +7,21 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// keepVerdict keeps the cause and the level of an incident whose paths are not measured. That time adds nothing to its figures.
+// keepVerdict keeps the cause and the level of an incident whose paths cannot be measured, as when an agent has stopped. The missing
+// symptoms would otherwise look like a repair. That time adds nothing to the figures of the incident.
 func (i *Incident) keepVerdict(now time.Time, passed time.Duration, x Symptom) {
 	cost := policy.Spare
 	if x.Past.Level >= policy.Costly {
 		cost = policy.Hinders
 	}
-	if !i.recalled.Equal(now) {
+	if !i.repeatedAt.Equal(now) {
 		i.see(policy.At(now, x.Past.Kind, cost))
 		i.see(policy.At(now, x.Past.Kind, policy.Nothing))
 	}
 
-	i.recalled = now
+	i.repeatedAt = now
 	i.Evidence[x.Cause] += format.Seconds(min(passed, time.Second))
-	i.evident(now)
+	i.noteEvidence(now)
 }
 
 // BadPaths returns the paths on which the fault has shown, in a cluster with these links.

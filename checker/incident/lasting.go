@@ -8,9 +8,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// A fault has one record until its repair. Its alert may end before that: when Corosync tolerates a line, or when a cut takes its
-// place. The record then waits among the past ones with Period.Lasts, and the next alert about that line takes it back.
-// No level or state depends on a record that waits.
+// A fault has one record in the history until its repair, but its alert may end earlier: when Corosync tolerates a persistent fault,
+// or when a cut replaces that fault. The record then waits among the past incidents with Period.Lasts set, and the next alert about
+// the same fault resumes it. No level or cluster status depends on a waiting record.
 
 // Lasting returns the past incidents whose faults go on.
 func Lasting(past []Incident) (all []Incident) {
@@ -23,7 +23,8 @@ func Lasting(past []Incident) (all []Incident) {
 	return all
 }
 
-// goesOn reports whether the fault of an incident outlasts its alert. hidden says that a cut has taken its place.
+// goesOn reports whether the fault of an incident outlasts its alert. hidden says that a cut has replaced the fault, so that it
+// cannot be measured now.
 func (s *State) goesOn(e *Evidence, i *Incident, hidden bool) bool {
 	if s.lastingAt(i.Key) >= 0 || !i.Removed.IsZero() || i.LineWasRise() {
 		return false
@@ -39,7 +40,7 @@ func (s *State) goesOn(e *Evidence, i *Incident, hidden bool) bool {
 func (i *Incident) outlast(e *Evidence) {
 	i.Period.Lasts, i.Period.Opened = true, i.firstOpened()
 	if i.Line = cmp.Or(e.lineOf(i), i.Line, i.pastLine); i.Line != nil && !i.Cause.IsLossOrDelay() {
-		i.Cause = i.Line.Cause // The first seconds of a cut have had another.
+		i.Cause = i.Line.Cause // The first seconds of the cut have already changed the cause.
 		i.classify()
 	}
 
@@ -53,8 +54,8 @@ func (i *Incident) outlast(e *Evidence) {
 // resumed reports whether an incident is about a fault that has had an earlier alert.
 func (i *Incident) resumed() bool { return i.firstOpened().Before(i.Opened) }
 
-// resume gives an incident the times of the fault that lasts at its place, and its record once it has an alert. A cut, a queue or
-// an alarm is a fault of its own. The entry of an outage is never resumed, because the next outage needs another one.
+// resume continues the waiting record at the place of an incident. The incident takes over the times of that fault, and the whole
+// record once it becomes a warning. A cut, congestion or an alarm is a separate fault.
 func (s *State) resume(now time.Time, i *Incident) {
 	k := s.lastingAt(i.Key)
 	if k < 0 || s.Past[k].Line == nil {
@@ -63,10 +64,13 @@ func (s *State) resume(now time.Time, i *Incident) {
 
 	fault := s.Past[k]
 	switch sameLine := i.Cause == fault.Cause && !i.Alarmed() && i.fits(fault.Line); {
-	case !sameLine && i.resumed() && i.Silent == (i.Cause == Cut): // In its first seconds it has looked like the line.
+	case !sameLine && i.resumed() && i.Silent == (i.Cause == Cut):
+		// The incident looked like the old fault in its first seconds, but is a new one. Give it its own times again.
 		i.Period = Period{From: instants.Later(i.Since, i.renewed), To: i.Period.To}
-	case !sameLine: // If it becomes a cut, beginCut takes it from the line.
+	case !sameLine:
+		// This is another fault. If it turns into a cut, beginCut separates the two.
 	case fault.Alarm.Raised() && i.shown():
+		// The record is the entry of an outage, and the next outage needs a separate entry. Close the record instead of resuming it.
 		s.Past = slices.Clone(s.Past)
 		s.Past[k].Period.Lasts = false
 		i.Period = Period{From: now}
@@ -82,15 +86,15 @@ func (s *State) resume(now time.Time, i *Incident) {
 	}
 }
 
-// followLasting prolongs the faults that last without an alert, and ends those that are repaired. retuned says that Corosync has
-// new timers.
+// followLasting prolongs the faults that last without an alert, and ends those that are repaired. retuned says that Corosync has new
+// timers, which is added to the timelines.
 func (s *State) followLasting(e *Evidence, retuned bool) {
 	for k := range s.Open {
 		if i := &s.Open[k]; retuned && i.shown() {
 			i.noteTimers(e.LossAnalysis.Tuned)
 		}
 	}
-	if !slices.ContainsFunc(s.Past, lasts) || e.Periods == s.periods && !retuned {
+	if !slices.ContainsFunc(s.Past, lasts) || (e.Periods == s.periods && !retuned) {
 		return
 	}
 
@@ -109,7 +113,7 @@ func (s *State) followLasting(e *Evidence, retuned bool) {
 			fault.noteTimers(e.LossAnalysis.Tuned)
 		}
 
-		if !fault.Removed.IsZero() || line == nil && s.hasStopped(e, fault) {
+		if !fault.Removed.IsZero() || (line == nil && s.hasStopped(e, fault)) {
 			fault.Period.Lasts, fault.Tolerated, fault.Ended = false, false, e.Now
 		}
 	}
@@ -147,12 +151,12 @@ func withoutOldest(past []Incident) []Incident {
 	return past[:min(len(past), maxPast)]
 }
 
-// hasStopped reports whether the paths of a fault have been measured for long enough without it. That the loss analysis has no
-// line there is not enough: it has none after a restart, or while the paths are cut.
+// hasStopped reports whether the paths of a fault have been measured for long enough without it. It is not enough that the loss
+// analysis finds no persistent fault there: it also finds none after a restart, or while the paths are cut.
 func (s *State) hasStopped(e *Evidence, fault *Incident) bool {
 	const missedGaps = 5
 
-	if e.LossAnalysis == nil || fault.Period.Loss.Lost > 0 && !fault.lossHasStopped(fault.courses(e.Periods)) {
+	if e.LossAnalysis == nil || (fault.Period.Loss.Lost > 0 && !fault.lossHasStopped(fault.courses(e.Periods))) {
 		return false
 	}
 	if fault.Line == nil || fault.Line.Interruptions.Count == 0 {
@@ -162,10 +166,11 @@ func (s *State) hasStopped(e *Evidence, fault *Incident) bool {
 	gaps := fault.Line.Interruptions
 	quiet := e.Now.Sub(instants.Later(fault.Period.To, s.began))
 
+	// Recurring gaps have stopped once missedGaps of them would have been expected.
 	return quiet >= missedGaps*gaps.Over.Duration()/time.Duration(gaps.Count)
 }
 
-// lineOf returns the persistent fault as which the fault of an incident goes on, or nil.
+// lineOf returns the persistent fault that continues the fault of an incident, or nil.
 func (e *Evidence) lineOf(i *Incident) *PersistentFault {
 	if e.LossAnalysis == nil {
 		return nil

@@ -20,19 +20,19 @@ type placeRecord struct {
 	Key string `json:"key"`
 	policy.Record
 
-	forecast policy.Risk // of its persistent fault, when that was last judged
+	forecast policy.Risk // the last forecast for its persistent fault
 }
 
 // see notes an episode of this Step.
 func (i *Incident) see(e policy.Episode) { i.episodes = append(slices.Clip(i.episodes), e) }
 
-// endanger notes that the incident divides the cluster, is about to, or lets a watchdog count down.
+// endanger records that the incident partitions the cluster, is about to, or causes a fencing countdown.
 func (i *Incident) endanger(now time.Time) { i.endangered = now }
 
-// Endangers reports whether the incident has done so in the Step at now.
+// Endangers reports whether the incident has endangered the cluster in the Step at now.
 func (i *Incident) Endangers(now time.Time) bool { return i.endangered.Equal(now) }
 
-// Alarmed reports whether it has ever done so.
+// Alarmed reports whether the incident has endangered the cluster at any time since it opened.
 func (i *Incident) Alarmed() bool {
 	return !i.Verdict.Endangered.IsZero() && !i.Verdict.Endangered.Before(i.Opened)
 }
@@ -48,7 +48,9 @@ func (i *Incident) seeSymptom(e *Evidence, x Symptom) {
 		seen(policy.Flap, policy.Nothing)
 	case Loss:
 		seen(policy.Loss, policy.Nothing)
-		if i.Loss == 0 && x.Severity >= Warning { // Only knet's flaps show it, because a node has no agent.
+		if i.Loss == 0 && x.Severity >= Warning {
+			// A node has no agent, so only knet's link flaps show the packet loss. There is no rate from which to forecast its
+			// effect.
 			seen(policy.Loss, policy.Hinders)
 		}
 	case Delay:
@@ -97,7 +99,7 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 		i.see(policy.At(e.Now, policy.Wait, policy.Slower))
 	}
 
-	if i.queueStands(e.Now) {
+	if i.isCongested(e.Now) {
 		cost := policy.Spare
 		if i.Queue.InUse {
 			cost = policy.Hinders
@@ -120,7 +122,8 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 	}
 }
 
-func (i *Incident) queueStands(now time.Time) bool {
+// isCongested reports whether the incident is congestion that is delaying packets now.
+func (i *Incident) isCongested(now time.Time) bool {
 	return i.Queue.Full() && now.Sub(i.delayedAt) < breakFor
 }
 
@@ -150,13 +153,14 @@ func (i *Incident) trouble(e *Evidence) policy.Kind {
 	return policy.Cut
 }
 
-// judge lets the policy judge the place of an incident.
+// judge passes the episodes of this Step to package policy, and stores the resulting level of the place in the incident.
 func (s *State) judge(e *Evidence, i *Incident) {
 	place := s.takeRecord(i)
 	i.seeLastingFaults(e, place.Record)
 
 	before := place.forecast
-	switch { // While the loss is being measured again, the last forecast holds.
+	// While the packet loss is being measured again, neither case applies, and the last forecast stays.
+	switch {
 	case i.Line == nil:
 		place.forecast = policy.Risk{}
 	case i.Line.Judged():
@@ -172,12 +176,12 @@ func (s *State) judge(e *Evidence, i *Incident) {
 		AllLinks:    i.Place.Link == AllLinks,
 		OnlyLink:    e.Links < 2,
 		LastSpare:   i.onLastSpare(e),
-		Repaired:    !i.recalled.Equal(e.Now) && i.lineIsRepaired(e),
+		Repaired:    !i.repeatedAt.Equal(e.Now) && i.lineIsRepaired(e),
 	}
 
-	// An outlook expects the last seconds to repeat, so it fits only a fault that goes on.
+	// An outlook extrapolates the last seconds, so it is valid only while the fault continues.
 	losesNow := i.Cause == Loss && e.Now.Sub(i.symptomAt) < badFor && !i.Silent
-	if i.Outlook != nil && (losesNow || i.queueStands(e.Now)) {
+	if i.Outlook != nil && (losesNow || i.isCongested(e.Now)) {
 		in.Outlook = riskOf(i.Outlook.TokenLoss, time.Time{})
 	}
 
@@ -195,7 +199,7 @@ func (s *State) judge(e *Evidence, i *Incident) {
 	i.followFault(e.Now, before, place.forecast)
 }
 
-// onLastSpare reports whether the incident is on one link, and that is the last spare of two members.
+// onLastSpare reports whether the incident is on one link, and at most one other link works between two members while HA is armed.
 func (i *Incident) onLastSpare(e *Evidence) bool {
 	if e.IsLastSpare == nil || i.Place.Link == AllLinks {
 		return false
@@ -210,7 +214,8 @@ func (i *Incident) onLastSpare(e *Evidence) bool {
 	return false
 }
 
-// takeRecord removes the record of an incident's place from the State. It adds what the incident has left at its former places.
+// takeRecord removes the record of an incident's place from the State, and returns it. It adds the episodes that the incident has
+// left under its former keys, so that a change of the key does not lower the level.
 func (s *State) takeRecord(i *Incident) placeRecord {
 	record := placeRecord{Key: i.Key}
 	if k := slices.IndexFunc(s.Places, func(p placeRecord) bool { return p.Key == i.Key }); k >= 0 {
@@ -225,7 +230,8 @@ func (s *State) takeRecord(i *Incident) placeRecord {
 		}
 	}
 
-	if len(record.Episodes) == 0 && i.shown() { // The state file had the incident, but no record of its place.
+	if len(record.Episodes) == 0 && i.shown() {
+		// The state file had the incident, but no record of its place. Without episodes the incident would end at once.
 		i.see(policy.At(i.Warned, policy.Cut, policy.Spare))
 		if i.Severity == Critical {
 			i.see(policy.At(i.Paged, policy.Cut, policy.Paged))
@@ -247,7 +253,8 @@ func (s *State) keepRecords(e *Evidence, passed time.Duration, open Open) []plac
 		if retuned {
 			p.Record = p.Retuned(e.Now)
 		}
-		if open.find(p.Key) == nil { // The next fault there must not be judged by an old forecast.
+		if open.find(p.Key) == nil {
+			// The incident has ended. The next fault at this place must not be rated by the old forecast.
 			p.forecast = policy.Risk{}
 		}
 		if !p.Forgotten(e.Now) {
@@ -258,7 +265,7 @@ func (s *State) keepRecords(e *Evidence, passed time.Duration, open Open) []plac
 	return kept
 }
 
-// shown reports whether the incident is, or has been, more than noted.
+// shown reports whether the incident is, or has been, at least a warning.
 func (i *Incident) shown() bool { return i.Worst >= Warning }
 
 // followLevel sets the severity and the times that follow from the assessment. The severity is OK if the incident has ended.
@@ -266,15 +273,18 @@ func (i *Incident) shown() bool { return i.Worst >= Warning }
 func (i *Incident) followLevel(now time.Time, isEntry bool) {
 	v := &i.Verdict
 
-	// After an alarm, a slow fault that goes on at the same place gets an incident of its own, unless it has caused the alarm.
+	// End an incident once its alarm is over, so that packet loss that continues at the same place gets a separate incident. The
+	// exceptions are unusual latency and recurring gaps, which may have caused the alarm.
 	alarmIsOver := i.Alarmed() && v.Level < policy.Urgent && !i.StaysUnusual() && !v.CostlyGaps
-	removed := !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor // By now its words tell the removal.
+	removed := !i.Removed.IsZero() && now.Sub(i.Removed) >= breakFor // The delay lets its text report the removal first.
 
 	severity := Info
 	switch {
 	case removed:
 		severity = OK
-	case v.Level == policy.Urgent && (i.Alarmed() || !v.Repaired), isEntry: // The page about a line is taken back at its repair.
+	case v.Level == policy.Urgent && (i.Alarmed() || !v.Repaired), isEntry:
+		// A page about packet loss or congestion is withdrawn as soon as the repair is measured. After an alarm, the incident stays
+		// critical for its recovery period.
 		severity = Critical
 	case i.shown() && (v.Level == policy.Noted || alarmIsOver):
 		severity = OK

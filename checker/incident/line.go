@@ -10,19 +10,19 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// PersistentFault is loss, or recurring gaps and delays, that some paths have over a long time. It is a property of these
-// paths, and no event. Users, the JSON and many names in the code call it a line.
+// PersistentFault is packet loss, or recurring gaps and delays, that some paths have over a long time. It is a property of those
+// paths, not an event. The JSON and many names in the code call it a line.
 type PersistentFault struct {
 	// Cause is Loss or Delay.
 	Cause Cause `json:"cause"`
 
-	// Since is when the line began to be as it is, as far as the record reaches back.
+	// Since is when the fault reached its present state, as far as the measurements reach back.
 	Since time.Time `json:"since"`
 
 	// Loss counts the packets of the directions that lose some. It is zero if the line only has interruptions.
 	Loss period.Count `json:"loss,omitzero"`
 
-	// Peaks is zero unless the loss keeps rising and falling. Loss then includes the calm times.
+	// Peaks is zero unless the packet loss keeps rising and falling. Loss then includes the healthy times in between.
 	Peaks Peaks `json:"peaks,omitzero"`
 
 	// Interruptions is zero unless gaps or delays recur.
@@ -34,13 +34,14 @@ type PersistentFault struct {
 	// Flaps is how often knet on this node took a link down in the last hour, or since Since if that is shorter.
 	Flaps int `json:"flaps,omitempty"`
 
-	// TokenLoss is how often the line costs the token. It is nil while the line is too young, or too bad, to be a property.
+	// TokenLoss is the forecast rate of token timeouts. It is nil while the fault is too recent, or too severe, to count as
+	// persistent.
 	TokenLoss *forecast.Rate `json:"token_loss,omitempty"`
 
 	// Paths are the paths that have the property, sorted.
 	Paths []Path `json:"-"`
 
-	// Counts has the packets of each path on the links that lose some, and of the sound paths of others, in the time of Loss.
+	// Counts has the packet counts in the time of Loss: of each path on the lossy links, and of the healthy paths on other links.
 	Counts map[Path]period.Count `json:"-"`
 }
 
@@ -61,7 +62,7 @@ type Interruptions struct {
 	LongestDelay format.Seconds `json:"longest_delay,omitempty"` // one way, beyond the usual delay
 }
 
-// Mitigation is a setting with which Corosync tolerates a persistent fault. Users and the JSON call it a cure.
+// Mitigation is a setting with which Corosync tolerates a persistent fault. The JSON calls it a cure.
 type Mitigation struct {
 	// Set has the edits of corosync.conf, as the flag --set takes them.
 	Set []string `json:"set"`
@@ -85,13 +86,13 @@ type LossAnalysis struct {
 	// Line is nil if the paths lose and delay too little to tell.
 	Line *PersistentFault
 
-	// Whole is nil unless two faults lie at different places. It then has both, and Line has the one that costs more.
+	// Whole is nil unless there are two faults at different places. It then combines both, and Line has the more harmful.
 	Whole *PersistentFault
 
 	// Mitigation is nil if none is needed or known. It may be known before the Line is.
 	Mitigation *Mitigation
 
-	// GapMitigation is a setting with which the gap of an incident would not have cost the token. It may be nil.
+	// GapMitigation is a setting with which the gap of an incident would not have caused a token timeout. It may be nil.
 	GapMitigation *Mitigation
 
 	// Measuring is true just after a change of corosync.conf. Both mitigations are nil then.
@@ -104,19 +105,20 @@ type LossAnalysis struct {
 	Lossy uint16
 }
 
-// Judged reports whether the fault has a forecast of token losses. l may be nil.
+// Judged reports whether the fault has a forecast of token timeouts. l may be nil.
 func (l *PersistentFault) Judged() bool { return l != nil && l.TokenLoss != nil }
 
 // Uneven reports whether the line is judged, and its loss keeps rising and falling. The line may be nil.
 func (l *PersistentFault) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
 
-// Hurts reports whether the policy would make a place with this line costly. The line may be nil.
+// Hurts reports whether the forecast is high enough for the level policy.Costly. l may be nil.
 func (l *PersistentFault) Hurts() bool { return l.Judged() && l.isCostly(false) }
 
-// Tolerated reports whether the policy would let a place with this line become noted again. The line may be nil.
+// Tolerated reports whether the forecast is low enough for that level to fall again. The two limits differ, so that the level does
+// not flap. l may be nil.
 func (l *PersistentFault) Tolerated() bool { return l.Judged() && !l.isCostly(true) }
 
-// isCostly asks the policy about the forecast, at the end of the time that the line was counted over.
+// isCostly compares the forecast with the limit of package policy. before says that the place was costly already.
 func (l *PersistentFault) isCostly(before bool) bool {
 	counted := max(l.Loss.Over, l.Interruptions.Over).Duration()
 

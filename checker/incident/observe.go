@@ -26,17 +26,17 @@ type badPath struct {
 	Path
 	kind kind
 
-	onset     time.Time // when the present silence or impairment began
-	witnessed bool      // the path is known to have worked until onset
-	ailing    bool      // a silent path is impaired, too
-	loss      float64   // the highest share of lost packets
+	onset        time.Time // when the present silence or impairment began
+	witnessed    bool      // the path is known to have worked until onset
+	alsoImpaired bool      // the silent path has packet loss or high latency too
+	loss         float64   // the highest share of lost packets
 
 	longest time.Duration // of the gaps in its symptoms
 
 	first   time.Time     // since when it has been bad, with breaks of less than badFor
 	last    time.Time     // of its newest symptom
 	warned  time.Time     // when it was last bad enough for a warning
-	steady  time.Time     // since when it has been so without a break
+	steady  time.Time     // since when it has been bad enough for a warning without a break
 	settles time.Duration // the shortest Symptom.settles of its symptoms
 	seen    []Symptom     // in this Step
 }
@@ -84,7 +84,7 @@ func (s *State) observe(e *Evidence, before badPaths) badPaths {
 		s.date(e, &bad[n], x)
 		bad[n].see(e.Now, x)
 		if k == silent && bad.find(x.Path, impaired) != nil {
-			bad[n].ailing = true
+			bad[n].alsoImpaired = true
 		}
 	}
 	return bad
@@ -98,7 +98,8 @@ const (
 	shortGap = time.Second
 )
 
-// kindOf returns the way in which a symptom shows its path to be bad. A gap is a part of an impairment that explains it.
+// kindOf classifies a symptom. A gap that the packet loss of its path explains counts as that loss, or a lossy link would keep being
+// reported as cut.
 func (all badPaths) kindOf(x Symptom) kind {
 	heavy := x.Cause == Cut && x.Gap < shortGap && x.Loss >= heavyLoss
 	if x.Cause.IsStatistical() || heavy {
@@ -114,7 +115,8 @@ func (all badPaths) kindOf(x Symptom) kind {
 	return silent
 }
 
-// firstSymptom returns since when a path has been bad that has just shown to be so. Loss shows in short gaps first.
+// firstSymptom returns since when a path that has just been found bad has been so. Packet loss first shows as short gaps, which
+// count towards its start.
 func (all badPaths) firstSymptom(now time.Time, x Symptom, k kind) time.Time {
 	first := now.Add(-min(x.Gap, badFor))
 	if gaps := all.find(x.Path, silent); k == impaired && gaps != nil && gaps.last.Sub(gaps.onset) < badFor {
@@ -134,7 +136,8 @@ func (all badPaths) settles(b *badPath) time.Duration {
 	return wait
 }
 
-// outdated reports whether a path's impairment is from before its present silence: loss is counted over a minute.
+// outdated reports whether the packet loss or latency of a path dates from before its present silence. Loss is counted over a
+// minute, so it lingers on a path that is now dead.
 func (all badPaths) outdated(b *badPath) bool {
 	if b.kind != impaired {
 		return false
@@ -143,8 +146,8 @@ func (all badPaths) outdated(b *badPath) bool {
 	return silence != nil && silence.gap() >= longestGap
 }
 
-// Any impairment explains a gap of up to badFor, and none a gap of longestGap. Between these, loss explains a gap if
-// the chance to lose that many probes, one every slowProbes, is above rareGap.
+// Packet loss or latency always explains a gap shorter than badFor, and never a gap of longestGap. In between, it explains a gap if
+// the probability of losing that many probes in a row, one every slowProbes, is above rareGap.
 const (
 	longestGap = 10 * time.Second
 	slowProbes = 100 * time.Millisecond
@@ -173,9 +176,10 @@ func (s *State) date(e *Evidence, b *badPath, x Symptom) {
 		return
 	}
 
-	// No agent saw the path go bad, so its onset is the start of the incident that includes it.
+	// No agent saw the path go bad, as after a restart. Date it at the start of the incident that includes it, or it would look like
+	// a new fault.
 	for k := range s.Open {
-		if i := &s.Open[k]; !i.resting && i.Place.crosses(b.Path) {
+		if i := &s.Open[k]; !i.inactive && i.Place.crosses(b.Path) {
 			b.onset = instants.Earlier(b.onset, i.Began())
 		}
 	}
@@ -203,7 +207,7 @@ func (b *badPath) see(now time.Time, x Symptom) {
 
 // fresh reports whether a silent path is known to have worked until its present gap, without other gaps, loss or delay.
 func (b *badPath) fresh() bool {
-	return b.witnessed && b.onset.Sub(b.first) < breakFor && !b.ailing
+	return b.witnessed && b.onset.Sub(b.first) < breakFor && !b.alsoImpaired
 }
 
 // gap returns for how long the path has carried nothing, according to the symptoms of this Step.

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Faults that begin together can share an incident, whose place is then a switch that all their nodes are behind. The
-// key stays, but there is no such switch if one of its paths works, or if they failed one after the other.
-// This file finds what to name instead.
+// Faults that begin together can share an incident, whose place is then a presumed switch with all their nodes behind it. That
+// presumption is disproved if a path through the switch works, or if the paths failed one after the other. The key stays, but the
+// text must not blame the switch. This file finds what to name instead.
 
 // Part is the place of one fault of an incident, with the ends of its bad paths.
 type Part struct {
@@ -37,7 +37,7 @@ func (s *State) findPart(e *Evidence, i *Incident, faults []fault) {
 	if len(own) == 0 {
 		return
 	}
-	if len(s.soundNodes(e, i.Place)) == 0 && !cutApart(own) {
+	if len(s.healthyNodes(e, i.Place)) == 0 && !cutApart(own) {
 		i.part = nil
 		return
 	}
@@ -45,8 +45,8 @@ func (s *State) findPart(e *Evidence, i *Incident, faults []fault) {
 	main := slices.MaxFunc(own, func(a, b fault) int { return cmp.Compare(a.weight(i.Cause), b.weight(i.Cause)) })
 	place := main.place
 	if place.Inside {
-		sound := s.soundNodes(e, place)
-		place.Side = slices.DeleteFunc(slices.Clone(place.Side), func(node uint32) bool { return slices.Contains(sound, node) })
+		healthy := s.healthyNodes(e, place)
+		place.Side = slices.DeleteFunc(slices.Clone(place.Side), func(node uint32) bool { return slices.Contains(healthy, node) })
 	}
 	if len(place.Side) == 0 {
 		return
@@ -66,8 +66,8 @@ func cutApart(faults []fault) bool {
 	return slices.ContainsFunc(cuts, func(f fault) bool { return f.since.Sub(cuts[0].since).Abs() > 2*timeError })
 }
 
-// soundNodes returns the ends of those paths of a place that are known to work.
-func (s *State) soundNodes(e *Evidence, p Place) (nodes []uint32) {
+// healthyNodes returns the ends of those paths of a place that are known to work.
+func (s *State) healthyNodes(e *Evidence, p Place) (nodes []uint32) {
 	const lately = time.Second
 
 	for path := range p.paths(e) {
@@ -79,7 +79,7 @@ func (s *State) soundNodes(e *Evidence, p Place) (nodes []uint32) {
 	return nodes
 }
 
-// weight ranks the faults of an incident: those that fit its cause first, and then by the packets that they lose.
+// weight ranks the faults of an incident: first those that match its cause, and then by their packet loss.
 func (f fault) weight(cause Cause) float64 {
 	lost := 0.0
 	for _, b := range f.paths {

@@ -2,7 +2,8 @@ package incident
 
 import "slices"
 
-// Peak is the whole extent of a condition. Nodes recover one after the other, so its last state names only the slowest.
+// Peak is the greatest extent of a condition. Nodes recover one after the other, so the last state of a condition names only the
+// slowest.
 type Peak struct {
 	// Cause is the worst one that it has had.
 	Cause Cause `json:"cause"`
@@ -14,7 +15,7 @@ type Peak struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 }
 
-// with adds one state of a condition. Of the causes that share a key, the earlier one is the worse.
+// with adds one state of a condition. Among causes that share a key, the lower value is the worse cause.
 func (p Peak) with(state Peak) Peak {
 	switch {
 	case len(p.Nodes) == 0, state.Cause < p.Cause:

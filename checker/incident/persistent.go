@@ -11,12 +11,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// The loss analysis (checker/risk/lines) finds persistent faults: steady loss, or gaps and delays that recur. The code calls
-// such a fault a line, as users do. Packets that it explains make no Symptom, so the usual tracking opens no incident for it.
-// This file assigns it to exactly one incident. The record of that place keeps it, and the level follows its forecast.
+// The loss analysis (checker/risk/lines) finds persistent faults: steady packet loss, or recurring gaps and delays. The code calls
+// such a fault a line. Lost packets that a line explains produce no Symptom, so track.go opens no incident for it. This file assigns
+// the line to exactly one incident, whose level then follows the forecast of token timeouts.
 
-// placeFault assigns the persistent fault to its incident, and takes it from the others. It opens an incident if there is
-// none. That one ends in the same Step unless the policy raises its level.
+// placeFault assigns the persistent fault to its incident, and removes it from the others. It opens an incident if there is none.
+// That incident is dropped again unless package policy raises its level.
 func (s *State) placeFault(e *Evidence) {
 	if e.LossAnalysis == nil { // The agent has restarted, and has yet to read its record.
 		return
@@ -28,7 +28,8 @@ func (s *State) placeFault(e *Evidence) {
 		switch i := &s.Open[k]; {
 		case i == owner:
 			i.Line = e.LossAnalysis.Line
-		case i.Steady && e.LossAnalysis.leavesOut(i.Place, owner): // Its last estimate holds.
+		case i.Steady && e.LossAnalysis.leavesOut(i.Place, owner):
+			// The analysis forecasts only the worse of two faults. This incident has the other, and keeps its last forecast.
 		default:
 			i.Line, i.pastLine = nil, cmp.Or(i.Line, i.pastLine)
 		}
@@ -42,6 +43,7 @@ func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 		return nil
 	}
 	if !line.Judged() {
+		// The place is not certain yet, so no incident is opened or moved.
 		return s.earlyIncidentOf(line, nil)
 	}
 
@@ -49,10 +51,11 @@ func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 	owner := cmp.Or(s.at(place), s.earlyIncidentOf(line, nil))
 	if owner == nil {
 		owner = s.begin(e, place, line.Cause, line.Since)
-		owner.Warned, owner.resting = line.Since, true
+		owner.Warned, owner.inactive = line.Since, true
 		owner.Evidence[line.Cause] = format.Seconds(time.Second)
 	}
 	if !owner.fits(line) {
+		// Another fault, such as a cut, is at the same place. Leave the paths of its incident unchanged.
 		return owner
 	}
 
@@ -82,7 +85,7 @@ func (s *State) earlyIncidentOf(line *PersistentFault, except *Incident) (found 
 		if i == except || !i.fits(line) || !slices.ContainsFunc(line.Paths, i.Place.crosses) {
 			continue
 		}
-		if found == nil || i.Line != nil && found.Line == nil {
+		if found == nil || (i.Line != nil && found.Line == nil) {
 			found = i
 		}
 	}
@@ -90,7 +93,7 @@ func (s *State) earlyIncidentOf(line *PersistentFault, except *Incident) (found 
 	return found
 }
 
-// fits reports whether a persistent fault can explain all that an incident has seen.
+// fits reports whether a persistent fault can explain everything that an incident has seen.
 func (i *Incident) fits(line *PersistentFault) bool {
 	if i.differsFrom(line) {
 		return false
@@ -98,7 +101,7 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	if i.lossOutlastsJitter(line) {
 		return true
 	}
-	if !i.onPaths() || i.Silent || i.Queue.Longest > 0 && !i.Steady {
+	if !i.onPaths() || i.Silent || (i.Queue.Longest > 0 && !i.Steady) {
 		return false
 	}
 
@@ -106,6 +109,7 @@ func (i *Incident) fits(line *PersistentFault) bool {
 	case Loss, Knet, Unknown:
 		return true
 	case Cut:
+		// Packet loss explains short gaps, but neither a real cut nor an alarm.
 		return i.Verdict.Kind != policy.Cut && !i.Alarmed()
 	case Delay:
 		return line.Interruptions.LongestDelay > 0 || line.Loss.Lost > 0 || i.Probes.Lost > 0 || i.Steady || i.Unusual != nil
@@ -123,8 +127,8 @@ func (i *Incident) differsFrom(line *PersistentFault) bool {
 	return (lacksLoss || i.hasFenced(time.Time{})) && !i.Place.crossesAll(line.Paths)
 }
 
-// leavesOut reports whether the analysis has seen a second fault at a place, for which it has no forecast. owner is the
-// incident of the first fault, and may be nil.
+// leavesOut reports whether the analysis has seen a second fault at a place, but has no forecast for it. owner is the incident of
+// the first fault, and may be nil.
 func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 	whole := cmp.Or(s.Whole, s.Line)
 	if whole == nil {
@@ -141,8 +145,7 @@ func (s *LossAnalysis) leavesOut(p Place, owner *Incident) bool {
 	return slices.ContainsFunc(whole.Paths, besideOwner)
 }
 
-// followFault derives Steady and Tolerated; nothing else sets them. The forecasts are those of the place, in the last Step
-// and in this one. While its persistent fault keeps the level raised, here or on a peer, the incident does not rest.
+// followFault derives Steady and Tolerated. before and forecast are the forecasts of the place in the last Step and in this Step.
 func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 	wasSteady := i.Steady
 	ofLine := i.Line != nil && i.fits(i.Line) && !i.Verdict.Repaired
@@ -158,11 +161,14 @@ func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 		i.Helped = now
 	}
 
-	if i.Steady || i.HeldByPeer(now) && i.onPaths() && !i.Alarmed() {
-		i.Warned, i.resting = now, false
+	if i.Steady || (i.HeldByPeer(now) && i.onPaths() && !i.Alarmed()) {
+		// A persistent fault produces no symptoms. Renew the evidence here, or the incident would become inactive while the fault
+		// lasts.
+		i.Warned, i.inactive = now, false
 	}
 
-	// The first forecast explains the late packets so far, unless they stood in a queue. Its message must have the lasting cause.
+	// Replace the evidence, so that the first notification names the persistent cause. The first forecast explains the late packets
+	// so far, unless congestion delayed them.
 	explained := i.Steady && !wasSteady && i.Queue.Longest == 0
 	if ofLine && i.Line.Judged() && (explained || now.Sub(i.delayedAt) >= badFor) {
 		i.Evidence = map[Cause]format.Seconds{i.Line.Cause: format.Seconds(deadFor)}
@@ -203,11 +209,13 @@ func (i *Incident) Outgrown(now time.Time) bool {
 	return i.Line.Judged() && now.Sub(i.symptomAt) < badFor
 }
 
-// HeldByPeer reports whether a peer's analysis says that the fault costs tokens, while that of this node does not.
-func (i *Incident) HeldByPeer(now time.Time) bool { return !i.Steady && now.Sub(i.heldAt) < badFor }
+// HeldByPeer reports whether a peer's analysis says that the fault causes token timeouts, while this node's analysis does not.
+func (i *Incident) HeldByPeer(now time.Time) bool {
+	return !i.Steady && now.Sub(i.costlyAtPeer) < badFor
+}
 
-// beginCut replaces the incident of a persistent fault with a new one for a cut at its place, under the same key. The fault
-// lasts meanwhile, and gets an incident again when that one has ended. Pointers into s.Open are invalid afterwards.
+// beginCut replaces the incident of a persistent fault with a new incident for a cut at the same place, under the same key. The
+// persistent fault lasts meanwhile, and gets an incident again when the cut has ended. Pointers into s.Open are invalid afterwards.
 func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 	s.Open = slices.DeleteFunc(s.Open, func(i Incident) bool { return i.Key == old.Key })
 
@@ -220,19 +228,20 @@ func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 	switch {
 	case !old.shown():
 	case s.goesOn(e, &old, true):
-		if old.Alarm.Raised() && !old.Alarm.Starts[0].Before(since) { // The cut has raised it.
+		if old.Alarm.Raised() && !old.Alarm.Starts[0].Before(since) {
+			// The alarm began with the cut, so the record of the persistent fault must not be blamed for it.
 			old.Toll, old.Worst, old.Paged, old.Split = outage.Toll{}, Warning, time.Time{}, time.Time{}
 		}
 		old.outlast(e)
 		s.Past = old.end(e.Now, s.Past)
 		fallthrough
 	case old.resumed():
-		cut.Period, cut.FenceCause = Period{From: since, Opened: e.Now}, nil // The record of the line keeps its fence.
+		cut.Period, cut.FenceCause = Period{From: since, Opened: e.Now}, nil // Earlier fencing stays in the record of the persistent fault.
 	default:
 		cut.Period = old.Period
 	}
 
-	cut.yielded, cut.Verdict.Kind = since, policy.Cut
+	cut.replacedLineAt, cut.Verdict.Kind = since, policy.Cut
 	cut.note(since, EventCause, "the cause is now "+Cut.String())
 
 	return cut

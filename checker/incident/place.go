@@ -57,7 +57,7 @@ func (p Place) Has(node uint32) bool { return slices.Contains(p.Side, node) }
 
 // Separates reports whether the fault lies between two different nodes.
 func (p Place) Separates(a, b uint32) bool {
-	return p.Has(a) != p.Has(b) || (p.Inside || p.Host && a != b) && p.Has(a)
+	return p.Has(a) != p.Has(b) || ((p.Inside || (p.Host && a != b)) && p.Has(a))
 }
 
 // crosses reports whether the fault lies on a path.
@@ -68,7 +68,7 @@ func (p Place) crosses(e Path) bool {
 // Concerns reports whether a path leads from one side to the other or, if both of its ends are the same node, whether that node is on the
 // smaller side.
 func (p Place) Concerns(x Path) bool {
-	if x.A == 0 || x.Link != AllLinks && p.Link != AllLinks && p.Link != x.Link {
+	if x.A == 0 || (x.Link != AllLinks && p.Link != AllLinks && p.Link != x.Link) {
 		return false
 	}
 	if x.A == x.B {
@@ -124,7 +124,8 @@ func (p Place) union(o Place) Place {
 	return p
 }
 
-// usual returns the usual name of a place among these nodes: a switch that all but one are behind has all paths.
+// usual returns the canonical form of a place, so that all nodes use the same key. A switch with all nodes but one behind it affects
+// the same paths as a switch with all nodes.
 func (p Place) usual(nodes []uint32) Place {
 	if p.Inside && len(p.Side) == len(nodes)-1 {
 		p.Side = nodes

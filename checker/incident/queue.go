@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Queue is a queue in which Corosync's packets wait.
+// Queue is congestion: a queue in which Corosync's packets wait.
 type Queue struct {
 	// Wait is how much longer than usual a round trip takes now. It is zero once the queue is empty.
 	Wait format.Seconds `json:"wait"`
@@ -18,7 +18,7 @@ type Queue struct {
 	// Longest is the longest Wait of an incident.
 	Longest format.Seconds `json:"longest,omitempty"`
 
-	// InUse says that the token passes through the queue of an incident. On a spare link only knet's heartbeats do.
+	// InUse says that the token passes through the queue. On a backup link only knet's heartbeats do.
 	InUse bool `json:"in_use,omitempty"`
 
 	// Node is the node whose own port has the queue. It is zero if no agent has seen that, as for a queue on a line.
@@ -79,7 +79,8 @@ func (q Queue) Full() bool { return q.Wait > 0 }
 // AtPort reports whether the queue is that of a node's own port.
 func (q Queue) AtPort() bool { return q.Node.ID != 0 }
 
-// lossOutlastsJitter reports whether the waits of an incident were jitter, and have left a persistent loss behind. A queue's drops end with it.
+// lossOutlastsJitter reports whether the latency of an incident was only jitter, and persistent packet loss remains after it. The
+// drops of a congested queue would have ended with the congestion.
 func (i *Incident) lossOutlastsJitter(line *PersistentFault) bool {
 	return i.Cause.IsLossOrDelay() && !i.Silent && i.Queue.OnlyJitters() && !i.Queue.Full() && line.Loss.Lost > 0
 }
@@ -89,8 +90,8 @@ func (i *Incident) atOnePort() bool {
 	return i.Cause == Delay && i.Queue.AtPort() && !i.Place.Inside
 }
 
-// drainedBefore reports whether the port of the incident has drained, and a fault lies elsewhere. Any two nodes share a path, so
-// the backup of the next node would otherwise keep the incident open.
+// drainedBefore reports whether the congested port of the incident has drained, and a fault lies elsewhere. Any two nodes share a
+// path, so a backup job that moves on to the next node would otherwise keep the incident open.
 func (i *Incident) drainedBefore(f fault) bool {
 	if drained := i.atOnePort() && !i.Queue.Full(); !drained {
 		return false
@@ -104,8 +105,8 @@ func (i *Incident) drainedBefore(f fault) bool {
 	return f.kind == impaired && !samePlace && !itsDrops
 }
 
-// weighQueue drops the evidence of a queue that has drained, if a path still loses packets after its drops have left the figures.
-// The incident would otherwise blame that queue for minutes.
+// weighQueue changes the cause from congestion to packet loss if a path keeps losing packets after the queue has drained, and after
+// its drops have left the statistics. The incident would otherwise blame the congestion for minutes.
 func (i *Incident) weighQueue(now time.Time, x Symptom, b *badPath) {
 	if x.Cause == Delay {
 		i.delayedAt = now

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Record sorts incidents by their faults, and not by their alerts: one is open until its fault is repaired, and has the times of Span
-// as Since and Warned. Those with an alert come first.
+// Record divides incidents by the state of their faults, not of their alerts: an incident is open until its fault is repaired, and
+// has the times of Span as Since and Warned. Incidents with an open alert come first.
 func Record(incidents, ended []Incident) (open, past []Incident) {
 	for _, i := range slices.Concat(incidents, ended) {
 		if i = Recorded(i); i.Ended.IsZero() {
@@ -33,12 +33,12 @@ func Recorded(i Incident) Incident {
 		i.Ended, i.Severity = time.Time{}, Info
 	}
 
-	// A cut has the timeline of the line whose incident it has replaced.
+	// A cut inherits the timeline of the persistent fault that it has replaced. Remove those earlier events.
 	ofOtherFault := func(x Event) bool {
 		return x.At.Before(from.Add(-timeError)) && x.Kind != EventFirstSign && x.Kind != EventRoute
 	}
 	i.Timeline = slices.DeleteFunc(slices.Clone(i.Timeline), func(x Event) bool {
-		return x.Kind == EventLastSign || !i.Period.Opened.IsZero() && ofOtherFault(x)
+		return x.Kind == EventLastSign || (!i.Period.Opened.IsZero() && ofOtherFault(x))
 	})
 
 	if k := slices.IndexFunc(i.Timeline, func(x Event) bool { return x.Kind == EventFirstSign }); k >= 0 {

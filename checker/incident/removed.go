@@ -2,7 +2,7 @@ package incident
 
 import "slices"
 
-// A fault also ends when its nodes or its link are removed from corosync.conf. It cannot come back, so it needs no calm period.
+// A fault also ends when its nodes or its link are removed from corosync.conf. It cannot return, so it needs no recovery period.
 
 // configured reports whether a node is in corosync.conf. Until that is read, every node may be.
 func (e *Evidence) configured(node uint32) bool {
@@ -21,7 +21,7 @@ func (e *Evidence) removed(p Place) bool {
 	return linkGone || e.allRemoved(p.Side)
 }
 
-// noteRemoval marks an incident whose place has left the cluster. One that still costs something stays as it is.
+// noteRemoval marks an incident whose place has left the cluster, unless the incident still costs members or quorum.
 func (i *Incident) noteRemoval(e *Evidence) {
 	gone := e.removed(i.Place) || e.allRemoved(i.Across)
 	costly := len(i.Lost) > 0 || i.NoQuorum

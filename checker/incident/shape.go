@@ -80,8 +80,8 @@ func (e *Evidence) betweenSites(edges []Path) (a, b []uint32, ok bool) {
 	return e.involved(one, edges), e.involved(other, edges), true
 }
 
-// involved returns the nodes of a site, without those that another fault has taken out of the ring. A whole fault leaves them out,
-// too, and both must give the same key.
+// involved returns the nodes of a site, without those that another fault has taken out of the ring. A whole fault (whole.go) omits
+// those nodes too, and both methods must give the same key.
 func (e *Evidence) involved(site string, edges []Path) []uint32 {
 	return slices.DeleteFunc(slices.Clone(e.Members(site)), func(node uint32) bool {
 		endsThere := func(p Path) bool { return p.A == node || p.B == node }
@@ -90,8 +90,9 @@ func (e *Evidence) involved(site string, edges []Path) []uint32 {
 	})
 }
 
-// neighbourReaches reports whether another node of the same site is known to reach a peer that node does not reach.
-// A path that only loses packets proves nothing: a faulty card would show on the paths inside of the site, too.
+// neighbourReaches reports whether another node of the same site reaches a peer that node cannot reach, which shows that the link
+// between the sites works. A path with mere packet loss proves nothing: a faulty network card would show on the paths within the
+// site too.
 func (e *Evidence) neighbourReaches(node uint32, edges []Path) bool {
 	for _, p := range edges {
 		far := p.A + p.B - node
@@ -148,7 +149,7 @@ func twoSides(edges []Path) (a, b []uint32, ok bool) {
 
 // smaller returns the smaller side; of two equal ones the one without the lowest id.
 func smaller(a, b []uint32) []uint32 {
-	if len(a) < len(b) || len(a) == len(b) && slices.Min(a) > slices.Min(b) {
+	if len(a) < len(b) || (len(a) == len(b) && slices.Min(a) > slices.Min(b)) {
 		return a
 	}
 	return b
@@ -163,7 +164,7 @@ func mostEdges(edges []Path) uint32 {
 		count[e.B]++
 	}
 	for node, n := range count {
-		if n > count[worst] || n == count[worst] && node > worst {
+		if n > count[worst] || (n == count[worst] && node > worst) {
 			worst = node
 		}
 	}
@@ -221,7 +222,8 @@ func (e *Evidence) sitesApart(reached map[uint32][]uint32) bool {
 	return len(sites) >= 3 || (groups >= 3 && large >= 2 && sites[""])
 }
 
-// twoCards reports whether these are two nodes that are not one site. It is more likely that each of them has a fault than that they share one.
+// twoCards reports whether these are two nodes that do not form a site. Two faulty network cards are then more likely than a shared
+// switch.
 func (e *Evidence) twoCards(side []uint32) bool {
 	return len(side) == 2 && (e.Site(side[0]) == "" || !slices.Equal(side, e.Members(e.Site(side[0]))))
 }

@@ -19,7 +19,8 @@ func (x Symptom) harmlessStall() bool {
 	return x.Cause == Stall && x.Severity < Warning && stallFactor*x.Gap < settleFor
 }
 
-// weighStall records a symptom of a stall. Loss or delay long after the last stall has another cause.
+// weighStall records a symptom of a stall, and drops evidence that would give the incident a wrong cause. A fault of a node itself
+// outranks all network causes (see mostLikely), so old evidence of a stall must be removed.
 func (i *Incident) weighStall(now time.Time, x Symptom) {
 	if x.Cause == Loss && x.Severity >= Warning {
 		i.noteLoss(now)
@@ -28,12 +29,14 @@ func (i *Incident) weighStall(now time.Time, x Symptom) {
 	switch {
 	case x.Cause == Stall:
 		i.stalled = now
-		if x.Severity >= Warning && now.Sub(i.stopped) <= x.Gap+badFor { // Its Corosync did not answer because it stood still.
+		if x.Severity >= Warning && now.Sub(i.stopped) <= x.Gap+badFor {
+			// Corosync did not answer because its host stalled, not because it had stopped.
 			delete(i.Evidence, Corosync)
 		}
 		i.brief = (i.brief || i.LongestStall == 0) && x.Severity < Warning
 		i.LongestStall = max(i.LongestStall, format.Seconds(x.Gap))
 	case x.Cause.IsStatistical() && !i.stalled.IsZero() && now.Sub(i.stalled) > ownWithin:
+		// Packet loss or latency long after the last stall has another cause.
 		delete(i.Evidence, Stall)
 	case x.Cause == Loss && !i.Place.Host && i.losing.To.Sub(i.losing.From) > ownWithin+i.LongestStall.Duration():
 		// A host that keeps stalling never has a pause of that length, and would be blamed for its lossy link for ever.
@@ -57,11 +60,11 @@ func (i *Incident) exceedsStall(now time.Time, silence time.Duration) bool {
 	tooShort := silence > stallFactor*i.LongestStall.Duration()
 	split := len(i.Lost) > 0 || i.NoQuorum
 
-	return i.Silent && (endedBefore || tooShort) || split && i.brief
+	return (i.Silent && (endedBefore || tooShort)) || (split && i.brief)
 }
 
-// outweighsStalls reports whether the incident is a fault of the network that has done more than the stalls of its hosts could:
-// it has lost many packets, carried nothing for much longer than any of them, or fenced nodes.
+// outweighsStalls reports whether the incident is a network fault that has done more than the stalls of its hosts could: it has lost
+// many packets, carried nothing for much longer than any stall, or got nodes fenced.
 func (i *Incident) outweighsStalls() bool {
 	gap := i.WorstGap.Duration()
 	cut := i.Cause == Cut && gap >= badFor && gap > stallFactor*i.LongestStall.Duration()
@@ -70,9 +73,9 @@ func (i *Incident) outweighsStalls() bool {
 	return cut || lossy || i.fencedByNetwork()
 }
 
-// onlyHoldsUp reports whether the incident is stalls, or the short delays that stalls also cause.
-func (i *Incident) onlyHoldsUp() bool {
-	return i.Cause == Stall || i.Cause == Delay && i.Queue.Longest == 0 && !i.hasLostMany()
+// onlyStallsOrDelays reports whether the incident is stalls, or the short delays that stalls also cause.
+func (i *Incident) onlyStallsOrDelays() bool {
+	return i.Cause == Stall || (i.Cause == Delay && i.Queue.Longest == 0 && !i.hasLostMany())
 }
 
 func (i *Incident) hasLostMany() bool { return i.Period.Loss.Lost >= period.EnoughLost }
@@ -102,7 +105,8 @@ func (s *State) stalls() (oldest *Incident) {
 
 func (i *Incident) onlyStalls() bool { return i.Cause == Stall && !i.Silent && len(i.Lost) == 0 }
 
-// joinStalls makes one fault of stalls on several hosts: what starves one usually starves the others. It makes one move in a Step.
+// joinStalls merges the incidents about stalls on several hosts, because whatever overloads one host usually overloads the others.
+// It merges one pair in each Step.
 func (s *State) joinStalls(e *Evidence) {
 	first := s.stalls()
 	if first == nil {

@@ -15,9 +15,10 @@ import (
 // State is what one Step passes to the next. The zero value is the state of an agent that has just started.
 type State struct {
 	Open Open       // including those that are only noted
-	Past []Incident // those whose alerts have ended, newest first; see lasting.go for the faults that go on
+	Past []Incident // those whose alerts have ended, newest first; see lasting.go for faults that continue
 
-	// Places has the episodes of the last hour. They outlast the incidents, so that no cut can erase what a line has done.
+	// Places has the episodes of the last hour. They outlast the incidents, so that a cut does not erase the history of a lossy
+	// link.
 	Places []placeRecord `json:",omitempty"`
 
 	At    time.Time
@@ -29,7 +30,7 @@ type State struct {
 
 	periods *period.Account // of the last Step
 
-	tokenLostAt time.Time // when a lost token was last attributed to an incident
+	tokenLostAt time.Time // when a token timeout was last attributed to an incident
 	tuned       time.Time // LossAnalysis.Tuned of the last Step
 }
 
@@ -49,12 +50,12 @@ func (o Open) find(key string) *Incident {
 	return &o[i]
 }
 
-// Times that several stages use. The others stand beside their stage.
+// Times that several passes use. The others are defined next to their pass.
 const (
 	// badFor is how long a path counts as bad after its last symptom, and a fault as lasting after its last evidence.
 	badFor = 3 * time.Second
 
-	// activeFor is how long after its last evidence an incident takes symptoms that would not open one.
+	// activeFor is how long after its last evidence an incident accepts symptoms that are too weak to open an incident.
 	activeFor = 10 * time.Second
 
 	// settleFor is the time from the first symptom of a cut to its incident. By then every node has a bulletin of the others.
@@ -75,7 +76,7 @@ const (
 	// ownWithin is how long after the start of a silence a fault of the node itself may still explain it.
 	ownWithin = 20 * time.Second
 
-	// A longer time than stalled between two Steps is a stall of the agent, in which nothing was measured.
+	// If more than stalled passes between two Steps, the agent was not running, and measured nothing.
 	stalled = 5 * time.Second
 )
 
@@ -111,6 +112,7 @@ func (s State) Step(e Evidence) State {
 	}
 
 	next := s.advance(&e, passed)
+	// Find the faults, and give each an incident. DESIGN.md explains the passes.
 	next.agree(&e)
 	next.bad = next.observe(&e, s.bad)
 	next.hosts(&e, passed)
@@ -118,10 +120,13 @@ func (s State) Step(e Evidence) State {
 	next.placeUnusual(&e)
 	next.placeFault(&e)
 
+	// Attribute the effects on the ring to the incidents.
 	next.attribute(&e)
 	next.findDangers(&e)
 	next.explainCountdowns(&e, passed)
 	next.relate(&e)
+
+	// Set the causes and severities, and end or merge incidents.
 	next.followLasting(&e, next.tuned.After(s.tuned))
 	next.grade(&e)
 	next.reopen(&e)
@@ -155,8 +160,9 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			i.miss(next.unmeasured)
 			i.note(e.Now, EventUnmeasured, "this agent did not run for "+format.Rough(passed)+", as when its node reboots, and measured nothing")
 		}
-		i.resting = next.rests(e.Now, i.Warned)
-		if i.shown() || !i.resting || i.Unusual != nil {
+		i.inactive = next.isStale(e.Now, i.Warned)
+		if i.shown() || !i.inactive || i.Unusual != nil {
+			// An incident that never became a warning is dropped once it is inactive.
 			next.Open = append(next.Open, i)
 		}
 	}
@@ -167,7 +173,8 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 // atStart reports whether the agent had just started at that time. What it first saw then may have begun much earlier.
 func (s *State) atStart(t time.Time) bool { return t.Sub(s.began).Abs() <= startFor }
 
-// relate adds the changes on its paths to the timeline of each incident: new ones and, when it opens, earlier ones.
+// relate adds route changes to the timelines of the incidents on their paths. A new incident also gets the changes from just before
+// it.
 func (s *State) relate(e *Evidence) {
 	for k := range s.Open {
 		i := &s.Open[k]

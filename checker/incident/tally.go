@@ -12,12 +12,12 @@ import (
 
 // add adds a bad path to an incident, and its symptoms to the evidence.
 func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
-	// Knet takes a moment to use the link of a node that returns. That explains no older incident, and makes no cut or
-	// loss wider.
+	// Knet takes a moment to use the link of a returning node. That is no evidence for an older incident.
 	if b.kind == unlinked && b.warned.IsZero() && b.first.After(i.Opened) {
 		return
 	}
-	onPaths := i.Cause == Cut || i.Cause.IsStatistical() || i.Cause == Unknown && i.Evidence[Cut] > 0
+	// A link that knet has taken down is an effect of a cut or of packet loss, and must not add to their affected nodes.
+	onPaths := i.Cause == Cut || i.Cause.IsStatistical() || (i.Cause == Unknown && i.Evidence[Cut] > 0)
 	if b.kind != unlinked || !onPaths {
 		i.addEnds(b.Path)
 	}
@@ -34,7 +34,7 @@ func (i *Incident) add(e *Evidence, passed time.Duration, b *badPath) {
 	}
 }
 
-// firstStep is the least time for which the symptoms count with which an incident opens, so that it has a cause at once.
+// firstStep is the least weight of the symptoms that open an incident, so that the incident has a cause at once.
 const firstStep = 50 * time.Millisecond
 
 // measured returns the time for which the symptoms of a Step count, if that much has passed since the last one.
@@ -102,7 +102,7 @@ func (i *Incident) count(e *Evidence, passed time.Duration, x Symptom) {
 	i.gap = max(i.gap, x.Gap)
 	i.Loss = max(i.Loss, x.Loss)
 	if x.Severity >= Warning {
-		i.evident(now)
+		i.noteEvidence(now)
 	}
 	i.seeSymptom(e, x)
 }
@@ -115,9 +115,10 @@ func reasonKind(c Cause) EventKind {
 	return EventReason
 }
 
-// evident records that there is evidence of a warning now.
-func (i *Incident) evident(now time.Time) {
-	i.resting = false
+// noteEvidence records that there is evidence of a warning now. A short time since the last evidence counts as time with the fault, and a
+// longer time as a pause.
+func (i *Incident) noteEvidence(now time.Time) {
+	i.inactive = false
 	if quiet := now.Sub(i.Warned); quiet > 0 {
 		if quiet > 2*time.Second {
 			i.Quiet = max(i.Quiet, format.Seconds(quiet))
@@ -144,7 +145,7 @@ func (i *Incident) alsoKnownAs(key string) {
 	}
 }
 
-// inherit takes over what must outlast an incident that this one replaces: its keys, its severity, and its open costs.
+// inherit takes over what must survive when this incident replaces another: its keys, its severity, and its open costs.
 func (i *Incident) inherit(part Incident) {
 	for _, key := range part.Former {
 		i.alsoKnownAs(key)
@@ -189,7 +190,7 @@ func (i *Incident) absorb(part Incident) {
 	i.inherit(part)
 	i.TokenLosses += part.TokenLosses
 	i.WorstGap = max(i.WorstGap, part.WorstGap)
-	if !part.resting {
+	if !part.inactive {
 		i.gap = max(i.gap, part.gap)
 	}
 	i.LongestStall = max(i.LongestStall, part.LongestStall)

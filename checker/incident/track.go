@@ -9,18 +9,19 @@ import (
 
 // Times that a fault must last before it opens or moves an incident. Symptom.settles has the others.
 const (
-	// A path without answers must have been a warning for standFor.
+	// A path without answers must have been bad enough for a warning for standFor.
 	standFor = 300 * time.Millisecond
 
-	// Loss that may be that of a card waits cardFor: by then it shows on the paths inside of the card's site, too.
+	// Packet loss that may come from a network card waits for cardFor. By then it shows on the paths within the card's site too,
+	// which distinguishes it from loss between the sites.
 	cardFor = 4 * time.Second
 
-	// An agent that has just started waits firstAnswerFor before it takes a path that has not answered yet for cut.
+	// An agent that has just started waits firstAnswerFor before a path that has never answered counts as cut.
 	firstAnswerFor = 3 * time.Second
 )
 
-// track gives each fault to its incident. It moves an incident whose place turns out to be wrong, and opens one for a
-// fault that is new.
+// track assigns each fault to its incident. It moves an incident whose place turns out to be wrong, and opens an incident for a new
+// fault.
 func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	for _, f := range faults {
 		confirmed := s.confirmed(e, f)
@@ -41,8 +42,8 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	}
 }
 
-// confirmed returns the paths of a fault that have been bad enough for long enough to be an incident. Any will do if
-// the ring has lost something that no incident explains.
+// confirmed returns the paths of a fault that have been bad enough, for long enough, to open an incident. If the ring has a cost
+// that no incident explains, weak symptoms suffice, because they are the best explanation available.
 func (s *State) confirmed(e *Evidence, f fault) []Path {
 	costly := slices.ContainsFunc(s.costs, func(c Cost) bool { return s.unexplained(e, c) })
 	mayBeCards := f.kind == impaired && f.mayBeCards(e)
@@ -69,7 +70,7 @@ func (s *State) confirmed(e *Evidence, f fault) []Path {
 	return paths
 }
 
-// mayBeCards reports whether more paths may yet show that the fault is that of one or two nodes' cards.
+// mayBeCards reports whether further paths may yet show that the fault lies in the network cards of one or two nodes.
 func (f fault) mayBeCards(e *Evidence) bool {
 	side := f.place.Side
 	oneEnd := len(side) > 1 && hub(pathsOn(AllLinks, f.paths)) != 0
@@ -77,59 +78,65 @@ func (f fault) mayBeCards(e *Evidence) bool {
 	return oneEnd || twoSites
 }
 
-// ensureIncidents makes sure that there is an incident for each confirmed path of a fault, and a single one for a whole fault.
+// ensureIncidents makes sure that each confirmed path of a fault has an incident, and that a whole fault has exactly one.
 func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fault) {
 	paths := pathsOn(AllLinks, f.paths)
-	homeless := slices.ContainsFunc(confirmed, func(p Path) bool { return s.owner(e, f, p) == nil })
-	if !homeless && (!f.whole || f.kind == unlinked) {
+	unclaimed := slices.ContainsFunc(confirmed, func(p Path) bool { return s.owner(e, f, p) == nil })
+	if !unclaimed && (!f.whole || f.kind == unlinked) {
+		// All paths have an incident. A guessed place must not move one, because the guess changes while the evidence fades after a
+		// repair.
 		return
 	}
 
 	if i := s.at(f.place); i != nil {
-		if i.resting && homeless {
-			i.wake(e.Now, f.place, Unknown, f.since)
+		if i.inactive && unclaimed {
+			i.reactivate(e.Now, f.place, Unknown, f.since)
 		}
 		if f.kind == silent {
 			if f.outlasts(e.GapPasses) && (i.Steady || i.Tolerated || i.resumed()) {
+				// A link with a persistent fault has now failed completely. That is a new fault with its own start.
 				i = s.beginCut(e, *i, f.since)
 			}
 			i.renewed = instants.Later(i.renewed, f.since)
 			i.dateCutAfterStalls(f)
 		}
 
-		switch piece := s.forerunner(e, f, all); {
+		switch piece := s.predecessor(e, f, all); {
 		case !i.Place.crossesAll(paths):
 			s.extend(e, i, f.place, paths)
 		case piece == nil || !f.whole || !piece.partOf(f.place):
-		case f.kind == silent: // A peer has told late of its part of the cut.
+		case f.kind == silent:
+			// A second incident has a part of the cut, because a peer reported that part late. Moving absorbs it.
 			s.move(e, i, i.Named)
-		case piece.flickers(): // Loss shows on some paths first, and in short gaps.
+		case piece.isIntermittent():
+			// Packet loss first shows on some paths only, and as short gaps, which opened a second incident. Merge the two.
 			s.move(e, piece, i.Named)
 		}
 		return
 	}
 
-	if !homeless && !s.inPieces(e, f) {
+	if !unclaimed && !s.inPieces(e, f) {
 		return
 	}
-	if i := s.forerunner(e, f, all); i != nil {
+	if i := s.predecessor(e, f, all); i != nil {
 		s.extend(e, i, f.place, paths)
-	} else if homeless && !f.pauses() {
+	} else if unclaimed && !f.pauses() {
 		s.begin(e, f.place, Unknown, f.since)
 	}
 }
 
-// pauses reports whether the fault is loss or delay without a symptom in this Step. A new incident would have no cause.
+// pauses reports whether the fault is packet loss or latency without a symptom in this Step. An incident that opened now would have
+// no cause.
 func (f fault) pauses() bool {
 	return f.kind == impaired && !slices.ContainsFunc(f.paths, func(b *badPath) bool { return len(b.seen) > 0 })
 }
 
-// outlasts reports whether a path of the fault has been silent for longer than that.
+// outlasts reports whether a path of the fault has been silent for longer than gap.
 func (f fault) outlasts(gap time.Duration) bool {
 	return slices.ContainsFunc(f.paths, func(b *badPath) bool { return b.longest > gap })
 }
 
-// inPieces reports whether several incidents that began with a fault have its paths, each a part of them.
+// inPieces reports whether the paths of a fault are spread over several incidents that all began with the fault.
 func (s *State) inPieces(e *Evidence, f fault) bool {
 	paths := pathsOn(AllLinks, f.paths)
 
@@ -153,9 +160,9 @@ func (s *State) at(p Place) *Incident {
 	return &s.Open[k]
 }
 
-// forerunner returns the incident that was opened for the first symptoms of a fault, at another place. That incident
+// predecessor returns the incident that was opened for the first symptoms of a fault, at another place. That incident
 // began with the fault, and no other fault is at its place.
-func (s *State) forerunner(e *Evidence, f fault, all []fault) *Incident {
+func (s *State) predecessor(e *Evidence, f fault, all []fault) *Incident {
 	var best *Incident
 	for k := range s.Open {
 		i := &s.Open[k]

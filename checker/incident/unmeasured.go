@@ -9,12 +9,14 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file keeps the times in which the agent did not run, so that no duration that it has seen only in part reads as exact.
+// This file records the times in which the agent was not running, so that a duration that it has seen only in part is not shown as
+// exact.
 
 // An incident keeps the first and the newest of its unmeasured times, up to this number.
 const maxUnmeasured = 8
 
-// miss accounts for a time in which the agent did not run. That time is no part of the calm period, and no sign of the fault.
+// miss accounts for a time in which the agent was not running. That time neither counts towards the recovery period nor prolongs the
+// fault.
 func (i *Incident) miss(unmeasured policy.Span) {
 	_, i.Period.To = Span(i)
 	i.addUnmeasured(unmeasured)
@@ -54,8 +56,8 @@ func lastUnmeasured(known policy.Span, lastStep, now time.Time) policy.Span {
 	return known
 }
 
-// PartlyUnmeasured reports whether the agent did not run for a part of the fault or of its alarm. The incident may then lack
-// lost tokens, lost members and fences.
+// PartlyUnmeasured reports whether the agent was not running for a part of the fault or of its alarm. The incident may then lack
+// token timeouts, lost members and fencing.
 func (i *Incident) PartlyUnmeasured() bool {
 	from, to := Span(i)
 	to = instants.Later(to, i.Alarm.Last)

@@ -10,11 +10,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Round trips that are unusual for their paths are a property of a place, and no Symptom. This file gives them to the
-// incident at that place, and opens one if there is none. That incident rests, so the next fault there is judged as on a
-// fresh agent, and is told under the same key.
+// Latency that is unusually high for its paths is a property of a place, not a Symptom. This file assigns it to the incident at that
+// place, and opens an incident if there is none. That incident is inactive, so the next fault at the place is diagnosed from
+// scratch, but is reported under the same key.
 
-// RaisedPath is a path whose round trips lie above its usual ones, according to the agent at one of its ends.
+// RaisedPath is a path whose latency is above its baseline, according to the agent at one of its ends.
 type RaisedPath struct {
 	Path
 	policy.Rise
@@ -65,18 +65,18 @@ func (s *State) unusualPlaces(e *Evidence) (found []unusualPlace) {
 	return found
 }
 
-// isUnusual reports whether a raised path counts as unusual. One that jitters need not wait its minute if its delay is an
-// incident already, here or on a peer: that would read as ended in each pause.
+// isUnusual reports whether a raised path counts as unusual. That normally takes a minute. A path with growing jitter counts at once
+// if its latency already has an incident, here or on a peer, because that incident would otherwise read as ended in each pause.
 func (s *State) isUnusual(e *Evidence, r RaisedPath) bool {
 	here := func(i Incident) bool { return i.shown() && i.Cause == Delay && i.Place.crosses(r.Path) }
 	there := func(t PeerIncident) bool { return t.Cause == Delay && t.Named.crosses(r.Path) }
 	delays := slices.ContainsFunc(s.Open, here) || slices.ContainsFunc(e.Peers, there)
 
-	return r.Unusual || r.Growing && r.Jitters && delays
+	return r.Unusual || (r.Growing && r.Jitters && delays)
 }
 
-// worstRise returns the figures of the worst unusual path of a place. The place grows while any of them does. Its usual
-// is the highest of theirs, so that it stays when another path becomes the worst.
+// worstRise returns the figures of the worst unusual path of a place. The latency of the place counts as growing while that of any
+// path does. The baseline is the highest among the paths, so that it does not jump when another path becomes the worst.
 func (s *State) worstRise(e *Evidence, p Place) (worst policy.Rise, ok bool) {
 	var growing bool
 	var grownFor, usual format.Seconds
@@ -103,11 +103,13 @@ func (s *State) placeUnusual(e *Evidence) {
 
 	for k := range s.Open {
 		i := &s.Open[k]
-		if i.Unusual == nil || i.unusualAt.Equal(e.Now) || s.atStart(e.Now) { // After a start, the bulletins have yet to arrive.
+		if i.Unusual == nil || i.unusualAt.Equal(e.Now) || s.atStart(e.Now) {
+			// Just after a start, the bulletins that confirm the latency have yet to arrive.
 			continue
 		}
 
-		if e.Measured != nil && i.Cause.IsLossOrDelay() && !slices.ContainsFunc(i.seenPaths(), e.Measured) { // Nobody can see it return.
+		if e.Measured != nil && i.Cause.IsLossOrDelay() && !slices.ContainsFunc(i.seenPaths(), e.Measured) {
+			// No agent measures the paths, so nothing shows that the latency is back to normal.
 			continue
 		}
 
@@ -143,16 +145,17 @@ func (s *State) ownerOf(e *Evidence, u unusualPlace) *Incident {
 	}
 
 	i := s.begin(e, u.place, Delay, u.rise.Since)
-	i.Warned, i.resting = u.rise.Since, true
+	i.Warned, i.inactive = u.rise.Since, true
 
 	return i
 }
 
-// takeRise gives an incident the rise at its place. Once a minor fault there is over, the incident is about that rise again.
+// takeRise assigns the unusual latency of a place to an incident. Once a minor fault at that place is over, the latency becomes the
+// cause again.
 func (i *Incident) takeRise(now time.Time, u unusualPlace) {
 	i.Unusual, i.unusualAt = &u.rise, now
 
-	if i.resting && i.Line == nil && !i.Alarmed() && i.Verdict.ActiveLevel <= policy.Unusual {
+	if i.inactive && i.Line == nil && !i.Alarmed() && i.Verdict.ActiveLevel <= policy.Unusual {
 		i.Cause, i.Evidence = Delay, map[Cause]format.Seconds{Delay: format.Seconds(firstStep)}
 		i.Probes, i.Reason = period.Count{}, ""
 	}
@@ -163,17 +166,17 @@ func (i *Incident) takeRise(now time.Time, u unusualPlace) {
 	}
 }
 
-// StaysUnusual reports whether the incident is loss or delay, and its paths have not returned to their usual round trips.
+// StaysUnusual reports whether the incident is packet loss or latency, and the latency has not returned to its baseline.
 func (i *Incident) StaysUnusual() bool {
 	return i.Unusual != nil && i.Cause.IsLossOrDelay() && !i.Verdict.Repaired
 }
 
-// Worsens reports whether the round trips of an incident's paths grow, or have not returned to the usual since they were costly.
+// Worsens reports whether the latency of an incident is growing, or has been harmful and has not returned to its baseline.
 func (i *Incident) Worsens() bool {
 	return i.Unusual != nil && !i.Verdict.Repaired && (i.Unusual.Growing || i.Verdict.Level >= policy.Costly)
 }
 
-// LineWasRise reports whether the persistent fault of an incident is only the record of unusual round trips that have ended.
+// LineWasRise reports whether the persistent fault of an incident only reflects a rise in latency that has ended.
 func (i *Incident) LineWasRise() bool {
 	return i.Unusual == nil && i.pastUnusual != nil && i.Line != nil && i.Line.Cause == Delay && i.Line.Loss.Lost == 0
 }

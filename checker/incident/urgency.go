@@ -8,11 +8,11 @@ import (
 
 // This file says in which order to repair the open incidents of a cluster.
 
-// Moment is what the order depends on beside the incidents.
+// Moment is what the order depends on besides the incidents.
 type Moment struct {
 	Now time.Time
 
-	// Divided says that a cut divides the cluster, or is about to.
+	// Divided says that the cluster is partitioned, or is about to be.
 	Divided bool
 
 	// Resetting says that the watchdog of some node counts down.
@@ -71,7 +71,7 @@ func deadLink(i *Incident) bool { return (i.Cause == Cut || i.Silent) && oneLink
 func (m Moment) Quiet(i *Incident) time.Duration {
 	const lasts = 3 * time.Second // Symptoms of a fault may be this far apart.
 
-	// Light loss shows only now and then. The agent knows whether it goes on.
+	// Light packet loss shows only now and then. The recommended action says whether it continues.
 	if i.Cause.IsLossOrDelay() && AsksForWork(i.Instruction) {
 		return 0
 	}

@@ -15,7 +15,8 @@ type suspect struct {
 	loss  float64   // their mean loss
 }
 
-// wholeFaults takes the oldest suspect that explains most of the open paths, and repeats that while one explains any.
+// wholeFaults is a greedy set cover: it takes the oldest suspect that explains the most unexplained paths, and repeats while any
+// suspect explains a path.
 func (x *explanation) wholeFaults() []fault {
 	var suspects []suspect
 	for _, p := range x.candidates() {
@@ -111,8 +112,8 @@ func (x *explanation) suspect(p Place) (suspect, bool) {
 	return s, p.Inside || !x.spares(p, s.onset) // shared has examined the paths of a switch
 }
 
-// spares reports whether a fault that began at onset is not known to be at a place, because a path there has worked until
-// then and is not known to be bad. Only a path that was out of sight before has no say.
+// spares reports whether a path of a place contradicts a fault that began there at onset: the path worked until then, and is not
+// known to be bad. A path that was not measured before the onset is no evidence either way.
 func (x *explanation) spares(p Place, onset time.Time) bool {
 	before := onset.Add(-x.kind.within() - time.Second)
 
@@ -124,8 +125,8 @@ func (x *explanation) spares(p Place, onset time.Time) bool {
 	return false
 }
 
-// shares reports whether a path may have a fault that began at onset. The gap of a lossy path proves no cut for several
-// seconds, but it fits one that other paths show.
+// shares reports whether a path may have a fault that began at onset. On a lossy path, a gap must last several seconds to prove a
+// cut by itself, but a shorter gap is consistent with a cut that other paths show.
 func (x *explanation) shares(p Path, onset time.Time) bool {
 	if x.bad.find(p, x.kind) != nil {
 		return true
@@ -154,8 +155,9 @@ func (x *explanation) gain(p Place) int {
 	return count
 }
 
-// likeliest returns the suspect to take next. Of the oldest ones it is that which explains most, with the fewest nodes
-// and links, a full port, and the highest loss. The highest node id decides the rest, so that all nodes take the same.
+// likeliest returns the suspect to take next. Among the oldest, it prefers the suspect that explains the most paths, then the fewest
+// nodes and links, a congested port, and the highest packet loss. The highest node id breaks ties, so that all nodes choose the
+// same.
 func (x *explanation) likeliest(suspects []suspect) suspect {
 	oldest := slices.MinFunc(suspects, func(a, b suspect) int { return a.onset.Compare(b.onset) }).onset
 	old := slices.DeleteFunc(slices.Clone(suspects), func(s suspect) bool { return s.onset.Sub(oldest) > x.kind.within() })
