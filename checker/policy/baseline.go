@@ -61,7 +61,8 @@ type Baseline struct {
 	Today   Trips `json:"today,omitzero"`
 	Samples int   `json:"samples,omitempty"`
 
-	// Passed is the worst minute of today's sudden rises that were unusual, and have ended. The next transfer of that size is no news.
+	// Passed is the worst minute of today's sudden rises that were unusual and have ended. Another transfer of that size is not
+	// reported.
 	Passed Trips `json:"passed,omitzero"`
 
 	// Sampled is when the newest sample was added.
@@ -183,8 +184,8 @@ func (b Baseline) Accepted() Baseline {
 	return b
 }
 
-// Returned returns the baseline without its rise if a sample is as usual, and reports whether it is. That spares a path
-// whose queue has drained the wait for the figures of a minute.
+// Returned returns the baseline without its rise if a sample is back to normal, and reports whether it is. A path whose congestion
+// has ended then need not wait for the median of a minute to fall.
 func (b Baseline) Returned(sample Trips, limit time.Duration) (Baseline, bool) {
 	if sample.excess(b.Usual, limit) >= leftFrom {
 		return b, false
@@ -197,7 +198,7 @@ func (b Baseline) Returned(sample Trips, limit time.Duration) (Baseline, bool) {
 // followRise updates the rise with the figures of the last minute.
 func (b *Baseline) followRise(now time.Time, minute Trips, limit time.Duration, inUse bool) {
 	r, size := &b.Rise, minute.excess(b.Usual, limit)
-	if size < leftFrom || r.Unusual && size < raisedFrom {
+	if size < leftFrom || (r.Unusual && size < raisedFrom) {
 		if r.Unusual && !r.Gradual() {
 			b.Passed = b.Passed.atLeast(b.Worst)
 		}
@@ -218,11 +219,11 @@ func (b *Baseline) followRise(now time.Time, minute Trips, limit time.Duration, 
 	if b.Above++; size < 1 {
 		b.Above = 0
 	}
-	news := r.Gradual() || minute.excess(b.Usual.atLeast(b.Passed), limit) >= 1
+	unreported := r.Gradual() || minute.excess(b.Usual.atLeast(b.Passed), limit) >= 1
 
 	r.Trips, r.Usual = minute, b.Usual
 	r.Raised = size >= raisedFrom
-	r.Unusual = r.Unusual || inUse && news && b.Above >= samplesOfMinute
+	r.Unusual = r.Unusual || (inUse && unreported && b.Above >= samplesOfMinute)
 	r.Jitters = excess(minute.Spread, b.Usual.Spread, limit) >= raisedFrom
 	r.Growing = r.steadyFor(now) < min(max(r.GrownFor.Duration(), SteadyAfter), LatestSteady)
 	r.Lasting = r.steadyFor(now) >= BecomesUsual-SteadyAfter

@@ -39,12 +39,12 @@ type Cost string
 // The costs that detectors see.
 const (
 	Nothing Cost = ""
-	Slower  Cost = "slower"  // round trips are unusual for their path
-	Spare   Cost = "spare"   // a link or a part of one cannot replace another
-	Hinders Cost = "hinders" // the token waits in a queue, or meets loss that no model can weigh; or a peer expects its loss
-	Token   Cost = "token"   // Corosync has lost its token
+	Slower  Cost = "slower"  // the latency is unusual for its path
+	Spare   Cost = "spare"   // a link, or a part of one, is unusable as a backup
+	Hinders Cost = "hinders" // the token meets congestion, or packet loss without a forecast; or a peer expects timeouts
+	Token   Cost = "token"   // a token timeout
 	Paged   Cost = "paged"   // a peer has found the place urgent
-	Member  Cost = "member"  // the cluster is divided or about to be, or a watchdog counts down
+	Member  Cost = "member"  // the cluster is partitioned or about to be, or a fencing countdown runs
 )
 
 // The costs that follow from a rate.
@@ -69,8 +69,8 @@ func (c Cost) level() Level {
 	return Noted
 }
 
-// curable reports whether other timers can end a cost.
-func (c Cost) curable() bool { return c.level() >= Costly && c != Member }
+// mitigable reports whether other timers can end a cost.
+func (c Cost) mitigable() bool { return c.level() >= Costly && c != Member }
 
 // Episode is one time of trouble at a place.
 type Episode struct {
@@ -91,8 +91,8 @@ func At(t time.Time, kind Kind, cost Cost) Episode {
 // episodes are in the order in which they were first seen.
 type episodes []Episode
 
-// add appends an episode, or lets it continue the newest one of its kind and cost. Each lost token stays an episode of its own.
-// It may change all in place.
+// add appends an episode, or merges it into an adjoining episode of the same kind and cost. Token timeouts are never merged, because
+// they are counted. add may change all in place.
 func (all episodes) add(e Episode) episodes {
 	oldest, alike := -1, 0
 	for k := len(all) - 1; k >= 0; k-- {

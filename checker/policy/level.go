@@ -12,8 +12,8 @@ type Level int
 
 // The levels.
 const (
-	Noted   Level = iota // Safe, and no message
-	Unusual              // a warning; At risk while the round trips grow
+	Noted   Level = iota // Safe, and no notification
+	Unusual              // a warning; At risk while the latency grows
 	NoSpare              // At risk, and a warning after NoSpareAfter or LastSpareAfter
 	Costly               // At risk, and a warning after WarnAfter
 	Urgent               // a page
@@ -36,10 +36,11 @@ func (l *Level) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// wait returns how long a level must have stood until its message is due.
+// wait returns how long a level must last before its notification is due.
 func (l Level) wait() time.Duration {
 	switch l {
-	case Unusual: // The Baseline has waited, and only the bulletins have yet to agree.
+	case Unusual:
+		// The Baseline has already waited. Only the bulletins have yet to agree on the place.
 		return Apart
 	case NoSpare:
 		return NoSpareAfter
@@ -52,13 +53,13 @@ func (l Level) wait() time.Duration {
 
 // Assessment is the level that the policy gives a place, and the episodes behind it. The JSON calls it the verdict.
 type Assessment struct {
-	// Level rises at once, and falls when its episodes have stayed away.
+	// Level rises at once, and falls when its episodes have been absent for the recovery period.
 	Level Level `json:"level"`
 
-	// ActiveLevel is the highest level whose reason holds now, or is expected back.
+	// ActiveLevel is the highest level whose cause is present, or is expected to return.
 	ActiveLevel Level `json:"stands"`
 
-	// Due says that the wait for a message is over.
+	// Due says that the delay of the notification has passed.
 	Due bool `json:"due,omitempty"`
 
 	// Recurrence is that of the episodes that have raised Level.
@@ -75,15 +76,15 @@ type Assessment struct {
 	// Tuned is when Corosync got other timers, if it has since the first episode.
 	Tuned time.Time `json:"tuned,omitzero"`
 
-	// Foreseen says that the forecast makes the place costly, and TooLossy that its loss makes it no spare.
+	// Foreseen says that the forecast makes the place costly, and TooLossy that its packet loss makes it unusable as a backup link.
 	Foreseen bool `json:"-"`
 	TooLossy bool `json:"-"`
 
-	// CostlyGaps says that gaps recur at the place of a cut, and that a token which one of them has cost still counts.
-	// The cut is then only the longest of them, and its end is not theirs.
+	// CostlyGaps says that gaps recur at the place of a cut, and that a token timeout from one of those gaps still counts. The cut
+	// is then only the longest gap, and its end does not end the fault.
 	CostlyGaps bool `json:"-"`
 
-	// Repaired is that of the Input. No level is active then.
+	// Repaired is a copy of Input.Repaired. No level is active then.
 	Repaired bool `json:"-"`
 
 	// Urged is when the place last had a reason to be urgent, and Endangered when that reason was an alarm.
@@ -91,14 +92,14 @@ type Assessment struct {
 	Endangered time.Time `json:"-"`
 }
 
-// Expected reports whether the episodes that have raised the level are expected to come again. One long cut can
-// cause many alarms, so it has to recur itself.
+// Expected reports whether the episodes that have raised the level are expected to recur. One long cut can cause many alarms, so a
+// cut counts only if the cut itself has recurred.
 func (v *Assessment) Expected(now time.Time) bool {
-	return v.CostlyGaps || v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs) && !v.LossIsOver(now)
+	return v.CostlyGaps || (v.Recurrence.Recurs(now) && (v.Kind != Cut || v.Occurrences().Count >= Recurs) && !v.LossIsOver(now))
 }
 
-// LossIsOver reports whether a loss that has not recurred has stayed away for half of Calm. Its place may keep its level for
-// other reasons, such as the alarms of a cut, or guests that wait for HA.
+// LossIsOver reports whether packet loss that has not recurred has been absent for half of the shortest recovery period. Its place
+// may keep its level for other reasons, such as the alarms of a partition, or guests that wait for HA.
 func (v *Assessment) LossIsOver(now time.Time) bool {
 	if v.Repaired {
 		return true

@@ -8,7 +8,7 @@ import (
 // Unstable is the kind and the key of the incident of an unstable cluster.
 const Unstable = "unstable"
 
-// Alarms are the times at which any place has begun to divide the cluster. The zero value has none.
+// Alarms are the times at which any fault has begun to endanger the cluster. The zero value has none.
 type Alarms struct {
 	// Times has the alarms of the last Window. In an unstable cluster it has all since the first of those.
 	Times Series `json:"times,omitempty"`
@@ -44,13 +44,13 @@ func (a Alarms) Step(now, newest time.Time) Alarms {
 // Unstable reports whether the cluster is unstable.
 func (a Alarms) Unstable() bool { return a.Count >= UnstableFrom }
 
-// Budget limits the messages of one agent to one receiver. The zero value is full.
+// Budget is the rate limit for the notifications to one receiver. The zero value has sent nothing.
 type Budget struct {
 	// Sent has the times of the messages in the last Window.
 	Sent []time.Time `json:"sent,omitempty"`
 }
 
-// Spent reports whether the agent must wait with any message that is not urgent.
+// Spent reports whether notifications that are not urgent must wait.
 func (b Budget) Spent(now time.Time) bool { return len(b.lately(now)) >= MaxMessages }
 
 // After returns the budget after such a message.

@@ -23,8 +23,9 @@ type Count struct {
 // Share returns the share of the packets that were lost.
 func (c Count) Share() Packets { return Packets(float64(c.Lost) / float64(max(c.Sent, 1))) }
 
-// reaches reports whether a count has reached a limit. A young count must be beyond chance, and keeps its last result
-// until it is. An old one must fall LossLeeway below the limit.
+// reaches reports whether the packet loss has reached a limit. before is the last result. A short measurement keeps that result
+// until it differs from the limit by more than chance explains. A long measurement that has reached the limit must fall LossLeeway
+// below it. Both rules keep the level from flapping.
 func (c Count) reaches(limit Packets, before bool) bool {
 	expected := float64(limit) * float64(max(c.Sent, 1))
 	excess := float64(c.Lost) - expected
@@ -33,7 +34,7 @@ func (c Count) reaches(limit Packets, before bool) bool {
 	case c.Lost == 0:
 		return false
 	case c.Over >= WellCounted:
-		return excess >= 0 || before && c.Share() >= limit-LossLeeway
+		return excess >= 0 || (before && c.Share() >= limit-LossLeeway)
 	case math.Abs(excess) <= ByChance*math.Sqrt(expected):
 		return before
 	}

@@ -16,7 +16,7 @@ type Record struct {
 	// Tuned is when Corosync last got other timers.
 	Tuned time.Time `json:"tuned,omitzero"`
 
-	// Told is the upper end of the forecast that made the place costly.
+	// Told is the upper end of the forecast that first made the place costly. A far worse forecast makes it urgent.
 	Told float64 `json:"told,omitempty"`
 
 	// Rising is since when the predicted rate has been urgent.
@@ -36,10 +36,10 @@ type Input struct {
 	// Episodes are those that detectors see now.
 	Episodes []Episode
 
-	// Forecast rests on the whole time in which the place has been as it is, and Outlook on its last minute.
+	// Forecast is based on the whole time in which the place has been as it is, and Outlook on its last minute.
 	Forecast, Outlook Risk
 
-	// Loss is its present loss. From the share FailingLoss on it is no spare; zero stands for the default.
+	// Loss is its present packet loss. From FailingLoss on, the link is unusable as a backup; zero stands for the default.
 	Loss        Count
 	FailingLoss Packets
 
@@ -49,7 +49,7 @@ type Input struct {
 	// LastSpare says that at most one other link works there, and that its failure would fence a node.
 	LastSpare bool
 
-	// Repaired says that its loss or its queue is known to have ended. What detectors and forecasts still see of that is old.
+	// Repaired says that its packet loss or congestion is known to have ended. What detectors and forecasts still report is stale.
 	Repaired bool
 }
 
@@ -82,7 +82,7 @@ func (r Record) Step(in Input) (Record, Assessment) {
 	return r, v
 }
 
-// weighLoss notes loss that leaves no spare link, or whose cost is unknown. It reports whether the place is no spare.
+// weighLoss records packet loss that makes a link unusable as a backup, and reports whether it does.
 func (r *Record) weighLoss(in *Input, risk Risk) bool {
 	before := in.Now.Sub(r.Episodes.last(func(e *Episode) bool { return e.Kind == Loss && e.Cost == Spare })) < Apart
 	if !in.Loss.reaches(cmp.Or(in.FailingLoss, FailingLoss), before) {
@@ -90,6 +90,7 @@ func (r *Record) weighLoss(in *Input, risk Risk) bool {
 	}
 
 	if in.AllLinks && !risk.Known() {
+		// No link avoids the packet loss, and there is no forecast yet. Assume that the loss is harmful.
 		r.Episodes = r.Episodes.add(At(in.Now, Loss, Hinders))
 	}
 	if !in.OnlyLink {
@@ -99,7 +100,8 @@ func (r *Record) weighLoss(in *Input, risk Risk) bool {
 	return !in.OnlyLink
 }
 
-// weighForecast notes a prediction of a token a week. It reports whether that comes from the forecast.
+// weighForecast records a prediction of at least one token timeout a week. It reports whether that comes from the forecast, and not
+// from the outlook.
 func (r *Record) weighForecast(in *Input) bool {
 	predicted := in.Forecast
 	if !predicted.Known() {
@@ -109,7 +111,7 @@ func (r *Record) weighForecast(in *Input) bool {
 		return false
 	}
 
-	// The forecast has watched its line, so the wait for the warning has run meanwhile.
+	// Backdate the episode: the forecast has observed the fault for a while, which counts towards the delay of the warning.
 	e := At(in.Now, in.Kind, weeklyTokens)
 	e.From = cmp.Or(predicted.Since, in.Now)
 	r.Episodes = r.Episodes.add(e)
@@ -118,9 +120,10 @@ func (r *Record) weighForecast(in *Input) bool {
 	return in.Forecast.Known()
 }
 
-// weighUrgency notes a token loss every minute, and a forecast that is far worse than was told.
+// weighUrgency records a token timeout every minute, and a forecast that is far worse than at its first warning.
 func (r *Record) weighUrgency(in *Input, risk Risk) {
-	if risk.Basis == Counted { // A count says nothing about the time since its newest loss.
+	if risk.Basis == Counted {
+		// Date the episode at the last token timeout, because a count says nothing about the time since.
 		r.Episodes = r.Episodes.add(At(r.Episodes.last(func(e *Episode) bool { return e.Cost == Token }), in.Kind, manyTokens))
 	}
 
@@ -157,7 +160,7 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 		v.Level, v.Recurrence = level, recurrence
 		if !v.Repaired && (present || recurrence.Recurs(now)) {
 			v.ActiveLevel = level
-			v.Due = v.Due || now.Sub(recurrence.Returned) >= level.wait() || level > Unusual && r.lacksLastSpare(now, v.Kind, recurrence)
+			v.Due = v.Due || now.Sub(recurrence.Returned) >= level.wait() || (level > Unusual && r.lacksLastSpare(now, v.Kind, recurrence))
 		}
 	}
 	v.Due = v.Due || v.Level == Urgent
@@ -178,7 +181,8 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 	}
 }
 
-// hasCostlyGaps reports whether gaps recur, and one that was no cut has lately cost a token with the present timers.
+// hasCostlyGaps reports whether gaps recur, and a gap that was not a cut has recently caused a token timeout with the present
+// timers.
 func (r *Record) hasCostlyGaps(now time.Time) bool {
 	inGap := func(e *Episode) bool { // The incident of a line calls its gaps loss.
 		return e.Kind == Gap || slices.ContainsFunc(r.Episodes, func(o Episode) bool { return o.Kind == Gap && o.Cost == Nothing && o.touches(e.Span) })
@@ -196,15 +200,18 @@ func (r *Record) lacksLastSpare(now time.Time, kind Kind, recurrence Recurrence)
 
 // raising returns the times in which the place had a reason for a level or a higher one, and whether it has one now.
 func (r *Record) raising(now time.Time, level Level) (series Series, present bool) {
-	var beforeTuning Span // New timers reset the history. Only the calm period is left of what came before them.
+	// New timers reset the history, so that a successful mitigation lowers the level. Earlier episodes count for only one more
+	// recovery period.
+	var beforeTuning Span
 	for k := range r.Episodes {
 		e := &r.Episodes[k]
-		if e.Cost.level() < level || level == Unusual && e.Cost != Slower { // Its short wait is not for the higher levels.
+		if e.Cost.level() < level || (level == Unusual && e.Cost != Slower) {
+			// Only latency episodes count for the level Unusual. Otherwise every higher level would get its short delay.
 			continue
 		}
 
 		span, kind := r.counts(now, e)
-		if e.Cost.curable() && e.To.Before(r.Tuned) {
+		if e.Cost.mitigable() && e.To.Before(r.Tuned) {
 			if end := instants.Earlier(span.To, r.Tuned); end.After(beforeTuning.To) {
 				beforeTuning = Span{span.From, end}
 			}
@@ -212,7 +219,7 @@ func (r *Record) raising(now time.Time, level Level) (series Series, present boo
 		}
 
 		series = append(series, span)
-		present = present || span.To.Equal(now) || kind != Cut && now.Sub(span.To) < Apart
+		present = present || span.To.Equal(now) || (kind != Cut && now.Sub(span.To) < Apart)
 	}
 
 	if now.Sub(beforeTuning.To) < Calm {
@@ -222,7 +229,7 @@ func (r *Record) raising(now time.Time, level Level) (series Series, present boo
 	return series, present
 }
 
-// counts returns for how long an episode counts, and as what. A lost token counts for TokenCounts, or until its fault is
+// counts returns for how long an episode counts, and as which kind. A token timeout counts for TokenCounts, or until its fault is
 // seen to end.
 func (r *Record) counts(now time.Time, e *Episode) (Span, Kind) {
 	if e.Cost != Token {
@@ -255,14 +262,15 @@ func (r Record) Seen(kind Kind) Recurrence {
 	return series.Recurrence()
 }
 
-// Retuned returns the record after Corosync has got other timers. The place must earn its level anew.
+// Retuned returns the record after Corosync's timers have changed. The level is then determined anew.
 func (r Record) Retuned(now time.Time) Record {
 	r.Tuned, r.Told, r.Rising = now, 0, time.Time{}
 
 	return r
 }
 
-// TakeSince moves the episodes since a time from another record to this one: their place has turned out to be this.
+// TakeSince moves the episodes since a time from another record to this record, because their fault has turned out to be at this
+// place.
 func (r Record) TakeSince(since time.Time, o Record) (joined, rest Record) {
 	moves := func(e Episode) bool { return !e.To.Before(since) }
 	if !slices.ContainsFunc(o.Episodes, moves) {
@@ -281,7 +289,8 @@ func (r Record) TakeSince(since time.Time, o Record) (joined, rest Record) {
 	return r, Record{Episodes: slices.DeleteFunc(slices.Clone(o.Episodes), moves), Tuned: o.Tuned}
 }
 
-// Skipped returns the record after a time in which nothing was measured. That time is no pause, and no calm.
+// Skipped returns the record after a time in which nothing was measured. That time counts neither as a pause nor towards the
+// recovery period.
 func (r Record) Skipped(d time.Duration) Record {
 	r.Episodes = slices.Clone(r.Episodes)
 	for k := range r.Episodes {

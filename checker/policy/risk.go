@@ -11,7 +11,7 @@ const (
 	Predicted Basis = "predicted"
 )
 
-// Risk is how many tokens a place costs in an hour.
+// Risk is how many token timeouts a place causes in an hour.
 type Risk struct {
 	PerHour float64 `json:"per_hour"`
 
@@ -21,21 +21,23 @@ type Risk struct {
 
 	Basis Basis `json:"basis"`
 
-	// Since is the beginning of the time that it rests on. It is zero if that is only a moment.
+	// Since is the beginning of the time that it is based on. It is zero if that is only a moment.
 	Since time.Time `json:"since,omitzero"`
 }
 
 // Known reports whether there is an estimate.
 func (r Risk) Known() bool { return r.Basis != "" }
 
-// Reaches reports whether the risk is known to be at or above a limit. If it was so before, it must fall well below.
+// Reaches reports whether the risk is known to be at or above a limit. That holds if the whole confidence interval is above the
+// limit, or if the best estimate is well above it after a long observation. If the limit was reached before, the estimate must fall
+// well below it.
 func (r Risk) Reaches(now time.Time, limit float64, before bool) bool {
 	watched := !r.Since.IsZero() && now.Sub(r.Since) >= WellWatched
 
-	return r.Low >= limit || watched && r.PerHour >= Leeway*limit || before && r.PerHour >= limit/Leeway
+	return r.Low >= limit || (watched && r.PerHour >= Leeway*limit) || (before && r.PerHour >= limit/Leeway)
 }
 
-// risk returns the risk of a place. The forecast knows most, unless the last minutes were far worse.
+// risk returns the risk of a place. The forecast has the most data, and is used unless the last minutes were far worse.
 func (r *Record) risk(in *Input) Risk {
 	switch counted := r.counted(in.Now); {
 	case counted.PerHour >= EveryMinute:
@@ -47,7 +49,7 @@ func (r *Record) risk(in *Input) Risk {
 	return in.Forecast
 }
 
-// counted returns the rate at which the present timers have lately lost tokens. Those of a cut do not count.
+// counted returns the recent rate of token timeouts with the present timers. Timeouts during a cut do not count.
 func (r *Record) counted(now time.Time) Risk {
 	lost := 0
 	for k := range r.Episodes {

@@ -77,16 +77,16 @@ func (s Series) Recurrence() Recurrence {
 	return c
 }
 
-// CalmAfter returns how long something must stay away whose longest pause was that long.
+// CalmAfter returns the recovery period of a fault: twice its longest pause so far, within limits.
 func CalmAfter(longestPause time.Duration) time.Duration {
 	return min(max(2*longestPause, Calm), LongestCalm)
 }
 
-// Calm returns how long it must stay away until it has ended.
+// Calm returns how long the fault must be absent before it has ended.
 func (c Recurrence) Calm() time.Duration { return CalmAfter(c.LongestPause.Duration()) }
 
-// Ended reports whether it has stayed away for that long, or has never come.
+// Ended reports whether the fault has been absent for its recovery period, or has never occurred.
 func (c Recurrence) Ended(now time.Time) bool { return c.Count == 0 || now.Sub(c.Last) >= c.Calm() }
 
-// Recurs reports whether it is expected to come again.
+// Recurs reports whether the fault is expected to occur again.
 func (c Recurrence) Recurs(now time.Time) bool { return c.Count >= Recurs && !c.Ended(now) }
