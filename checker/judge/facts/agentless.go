@@ -7,9 +7,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 )
 
-// No probe reaches a member without an agent. Only knet shows a cut of its paths, later and at a different moment on each node.
+// A member without an agent answers no probes. Only knet shows that its paths have failed, later than probes would, and at a
+// different moment on each node.
 
-// UnprobedFor returns how long the place of a cut stays in doubt because of such a member, or zero.
+// UnprobedFor returns how long the location of a cut stays uncertain because of such a member, or zero. An incident that opened
+// earlier could get the wrong key.
 func UnprobedFor(f *Facts) (wait time.Duration) {
 	for _, p := range f.Peers {
 		agentless := !p.Heard || p.Reachability.agentGone() || p.knetOnly
@@ -21,8 +23,8 @@ func UnprobedFor(f *Facts) (wait time.Duration) {
 	return wait
 }
 
-// sideInDoubt reports whether knet may yet change the side that a member without an agent seems to be on. If this node has
-// lost it, the others may follow. If this node hears no other agent, it may be cut off from that member, too.
+// sideInDoubt reports whether knet may yet change which side a member without an agent seems to be on. If this node has lost the
+// member, the other nodes may follow. If this node hears no other agent, it may be cut off from the member too.
 func sideInDoubt(f *Facts, p *Peer) bool {
 	if p.Knet == checker.KnetDisconnected {
 		return slices.ContainsFunc(f.Peers, func(o *Peer) bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file asks the bulletins of the peers about paths that this node does not see.
+// This file reads from the peers' bulletins the state of paths that this node does not probe.
 
 // MaxBulletinAge is the greatest age of a current bulletin.
 const MaxBulletinAge = mesh.CurrentFor
@@ -18,8 +18,8 @@ const MaxBulletinAge = mesh.CurrentFor
 // sent every 500 ms.
 const BulletinLag = time.Second
 
-// lag is BulletinLag for a peer that may have a full queue. Its probes then take longer to be overdue, and its bulletins longer
-// to arrive.
+// lag returns BulletinLag, extended for a peer with a congested link. Its probes then take longer to be overdue, and its bulletins
+// longer to arrive.
 func lag(v *checker.PeerView) time.Duration {
 	var wait time.Duration
 	for _, q := range v.Queues {
@@ -46,7 +46,8 @@ func PathsToward(v *checker.PeerView, node uint32) toward {
 		if p.Node != node {
 			continue
 		}
-		if p.State == mesh.Unknown && !p.KnetDown { // The node's agent may have stopped.
+		if p.State == mesh.Unknown && !p.KnetDown {
+			// No probes are answered, but knet has the link up. Perhaps only the node's agent has stopped.
 			mayCarry = true
 			continue
 		}
@@ -65,11 +66,11 @@ func PathsToward(v *checker.PeerView, node uint32) toward {
 	return t
 }
 
-// answers reports whether the author's probes to a node are being answered, on a link that its knet uses. A link that
-// loses packets counts, because knet drops it only for moments.
+// answers reports whether the probes of a bulletin's author to a node are answered, on a link that its knet uses. A lossy link
+// counts, because knet takes it down only for moments.
 func answers(v *checker.PeerView, node uint32) bool {
 	return slices.ContainsFunc(v.Paths, func(p mesh.Path) bool {
-		used := p.State == mesh.Up && !p.KnetDown || p.State == mesh.Degraded
+		used := (p.State == mesh.Up && !p.KnetDown) || p.State == mesh.Degraded
 		return p.Node == node && used && p.Gap == 0
 	})
 }
@@ -84,7 +85,7 @@ func misses(v *checker.PeerView, node uint32) bool {
 	return slices.ContainsFunc(v.Paths, leadsThere) && !slices.ContainsFunc(v.Paths, works)
 }
 
-// missesLong is misses for longer than a stall takes.
+// missesLong is like misses, but ignores a gap that is short enough to be a stall.
 func missesLong(v *checker.PeerView, node uint32) bool {
 	brief := func(p mesh.Path) bool { return p.Node == node && p.Gap > 0 && p.Gap < BulletinLag/2 }
 
@@ -102,7 +103,7 @@ func (f *Facts) pairGap(p Pair) time.Duration {
 	return gap
 }
 
-// joinedSince reports whether a node has joined the ring too lately for a bulletin to know of it.
+// joinedSince reports whether a node has joined the ring too recently for a bulletin to reflect that.
 func (f *Facts) joinedSince(node uint32, v *checker.PeerView) bool {
 	p := f.Peer(node)
 	return p != nil && p.Member == checker.Yes && !p.State.JoinedAt.IsZero() && v.At.Sub(p.State.JoinedAt) < lag(v)
@@ -134,8 +135,8 @@ func (f *Facts) Pair(a, b uint32) incident.PairState {
 	}
 	t := PathsToward(newest, other)
 
-	// Probes must have failed, too, and for longer than a gap: a link that only knet has lost may soon be back. During a cut
-	// of this node, bulletins that lag behind must not make it seem smaller.
+	// The pair is lost only if probes have failed too, and for longer than a gap: a link that only knet has lost may soon be back.
+	// While this node sees a cut itself, allow for the lag of the bulletins, or the cut would seem to affect fewer pairs.
 	long := t.gap >= f.CutAfter || slices.ContainsFunc(f.Cuts, func(c *cut) bool { return c.state.Outlasted && t.gap+BulletinLag >= f.CutAfter })
 	dead := t.Lost && t.gap >= BulletinLag/2 && long && !f.joinedSince(other, newest)
 	switch {
@@ -164,8 +165,8 @@ func (p *Peer) pairState(f *Facts) incident.PairState {
 	return incident.PairUnknown
 }
 
-// LostByPeers reports whether the knets of all peers have lost this node although probes pass. If Corosync hangs only
-// because the ring does, the peers still receive its heartbeats.
+// LostByPeers reports whether knet on all peers has lost this node although probes pass. That distinguishes a hung Corosync from one
+// that only waits for the ring, whose heartbeats the peers still receive.
 func (f *Facts) LostByPeers() bool {
 	lost := false
 	for _, v := range f.Views {
@@ -200,8 +201,8 @@ func (f *Facts) reportedPaths(yield func(uint32, *mesh.Path) bool) {
 	}
 }
 
-// OnlyCorosyncStalled reports whether the stall in a bulletin is that of Corosync alone. A trouble of the author with
-// itself says so.
+// OnlyCorosyncStalled reports whether the stall in a bulletin affected only Corosync. The author encodes that as a trouble with
+// itself.
 func OnlyCorosyncStalled(v *checker.PeerView) bool {
 	return slices.ContainsFunc(v.Troubles, func(t mesh.Trouble) bool { return t.Node == v.Node })
 }

@@ -10,15 +10,17 @@ import (
 
 // This file decides whether a prediction about quorum may go without "probably".
 
-// divisionCertain reports whether the coming division is beyond doubt: the cut is real, it is no moment in the loss of
-// packets, and this side stays in one piece.
+// divisionCertain reports whether the coming partition is beyond doubt: the cut is confirmed, it is not a moment of heavy packet
+// loss, and the nodes of this side stay connected.
 func divisionCertain(f *Facts, d Division) bool {
 	if d.tangled || d.mixed || d.rejoins || f.Ring.Unsettled {
 		return false
 	}
 
 	for _, s := range d.Far {
-		doubtful := func(node uint32) bool { return f.Peer(node).mayReturn() || !s.apart && !lossConfirmed(f, d.Here, node) }
+		doubtful := func(node uint32) bool {
+			return f.Peer(node).mayReturn() || (!s.apart && !lossConfirmed(f, d.Here, node))
+		}
 		if slices.ContainsFunc(s.Nodes, doubtful) {
 			return false
 		}
@@ -27,8 +29,8 @@ func divisionCertain(f *Facts, d Division) bool {
 	return holdsTogether(f, d.Here)
 }
 
-// lossConfirmed reports whether something besides the probes confirms the loss of a node, and every other node of this
-// side has reported it since.
+// lossConfirmed reports whether something besides the probes confirms that a node is unreachable, and every other node of this side
+// has reported the same since.
 func lossConfirmed(f *Facts, here []uint32, node uint32) bool {
 	lost := f.Peer(node)
 	disagrees := func(near uint32) bool {
@@ -39,15 +41,15 @@ func lossConfirmed(f *Facts, here []uint32, node uint32) bool {
 	return lost.Reachability == CutOff && !slices.ContainsFunc(here, disagrees)
 }
 
-// mayReturn reports whether a lost peer may be back at any moment without a repair: it answers, or a path to it has
-// been losing packets, or has carried an answer since it went out.
+// mayReturn reports whether an unreachable peer may be back at any moment without a repair: it answers, or a path to it has packet
+// loss, or has carried an answer during the downtime.
 func (p *Peer) mayReturn() bool {
-	return p.Heard && !p.Out || slices.ContainsFunc(p.Paths, func(path *Path) bool {
+	return (p.Heard && !p.Out) || slices.ContainsFunc(p.Paths, func(path *Path) bool {
 		summary := &path.Obs.Summary
 		silentAgain := summary.Downtime.Since.Sub(path.Since) > backIntervals*path.Interval
 		answered := silentAgain || !path.State.backAt.IsZero()
 
-		return path.Out && answered || path.Loss.Matters()
+		return (path.Out && answered) || path.Loss.Matters()
 	})
 }
 
@@ -55,7 +57,7 @@ func (p *Peer) mayReturn() bool {
 func holdsTogether(f *Facts, nodes []uint32) bool {
 	for _, from := range nodes {
 		for _, to := range nodes {
-			if from != to && !hasSoundLink(f, from, to) {
+			if from != to && !hasHealthyLink(f, from, to) {
 				return false
 			}
 		}
@@ -64,31 +66,31 @@ func holdsTogether(f *Facts, nodes []uint32) bool {
 	return true
 }
 
-// hasSoundLink reports whether a node says that one of its links to another works well.
-func hasSoundLink(f *Facts, from, to uint32) bool {
+// hasHealthyLink reports whether a node says that one of its links to another node is healthy.
+func hasHealthyLink(f *Facts, from, to uint32) bool {
 	if from == f.Local.ID {
-		return slices.ContainsFunc(f.Peer(to).Paths, func(p *Path) bool { return p.sound(f) })
+		return slices.ContainsFunc(f.Peer(to).Paths, func(p *Path) bool { return p.healthy(f) })
 	}
 
 	v := f.Peer(from).View
 
 	return f.Current(v) && slices.ContainsFunc(v.Paths, func(p mesh.Path) bool {
-		return p.Node == to && reportedReading(f, v, &p).sound(p.State == mesh.Degraded, p.LossRatio)
+		return p.Node == to && reportedReading(f, v, &p).healthy(p.State == mesh.Degraded, p.LossRatio)
 	})
 }
 
-func (p *Path) sound(f *Facts) bool {
+func (p *Path) healthy(f *Facts) bool {
 	var lost float64
 	if lately := SummaryWindow(&p.Obs.Summary, 10*time.Second); lately != nil {
 		lost = LossRatio(lately.Counters)
 	}
 
-	return ownReading(f, p).sound(p.Status == checker.PathDegraded, lost)
+	return ownReading(f, p).healthy(p.Status == checker.PathDegraded, lost)
 }
 
-// sound reports whether a path works, and has lost next to nothing lately. The grade of its loss would not do: that
-// leaves out long runs of lost probes, and heavy loss consists of those.
-func (r reading) sound(degraded bool, lost float64) bool {
+// healthy reports whether a path works, and has lost almost nothing recently. It uses the raw loss ratio, because the graded packet
+// loss omits long runs of lost probes, and heavy loss consists of those.
+func (r reading) healthy(degraded bool, lost float64) bool {
 	const nextToNothing = 0.02
 
 	known := r.probed || r.knet == checker.KnetConnected

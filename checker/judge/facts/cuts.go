@@ -25,9 +25,9 @@ type cuts []*cut
 // cutState is the history of a cut, with the state of the cluster when it began.
 type cutState struct {
 	ID        int
-	Over      bool // Peers that become silent now belong to another cut.
+	Over      bool // Peers that become silent from now on belong to a new cut.
 	Critical  bool // It has been critical.
-	Outlasted bool // It has lasted for longer than a gap.
+	Outlasted bool // It has lasted too long to be a mere gap.
 	Since     time.Time
 	Members   []uint32 // The members when it began, or all nodes if they were unknown.
 	History   votequorum.History
@@ -52,10 +52,10 @@ const (
 	overTokens = 10
 )
 
-// readCuts groups the unreachable peers into cuts, and notes in each peer its cut and how severe its loss is. Usually
-// there is one cut. Peers that become silent after the membership has lost the first group form another one.
+// readCuts groups the unreachable peers into cuts, and records in each peer its cut and its severity. Usually there is one cut.
+// Peers that become silent after the membership has lost the first group form a second cut.
 //
-// It returns the number of the newest cut, too.
+// It also returns the number of the newest cut.
 func readCuts(f *Facts, prev []*cutState, lastID int) (cuts, int) {
 	var all cuts
 	for _, m := range prev {
@@ -114,7 +114,8 @@ func (p *Peer) belongsToCut(f *Facts, joins *cut) bool {
 	if joins != nil {
 		settling = settleLater * p.Interval
 	}
-	if joins != nil && p.Since.Sub(joins.state.Since) > sameMoment*p.Interval { // It may only have stalled.
+	if joins != nil && p.Since.Sub(joins.state.Since) > sameMoment*p.Interval {
+		// The peer fell silent later than the others, and may only have stalled. Wait longer before it counts as cut off.
 		settling = max(settling, f.Token/4)
 	}
 
@@ -123,7 +124,9 @@ func (p *Peer) belongsToCut(f *Facts, joins *cut) bool {
 		return true
 	case Silent:
 		return p.State.InCut || p.Gap >= settling
-	case Reachable: // After a cut, knet may take the links down again. A stall that was too short to begin one leaves nothing.
+	case Reachable:
+		// A peer that answers again stays in its cut for a while, because knet may take the links down once more. That does not
+		// apply after a stall that was too short to begin a cut.
 		wasCut := p.State.InCut && p.State.CutID != 0
 
 		return wasCut && f.Within(p.Recovered(), max(5*time.Second, 3*f.Token))
@@ -131,9 +134,10 @@ func (p *Peer) belongsToCut(f *Facts, joins *cut) bool {
 	return false
 }
 
-// outlasts reports whether the silence of a peer is a cut. Without an agent there, only knet shows it, and does so late.
+// outlasts reports whether a peer has been silent for too long for a gap. For a peer without an agent only knet shows that, and does
+// so late.
 func (p *Peer) outlasts(f *Facts) bool {
-	return p.Lost() || p.Gap >= f.CutAfter || p.knetOnly && p.Severity == checker.Critical
+	return p.Lost() || p.Gap >= f.CutAfter || (p.knetOnly && p.Severity == checker.Critical)
 }
 
 // CutOffNow reports whether the peer is part of a cut, and has not come back.
@@ -208,8 +212,8 @@ func beginCut(f *Facts, id int, lost []*Peer, older cuts) *cutState {
 	return m
 }
 
-// severityOf grades the loss of one peer of the cut. It is critical when something besides the peer's silence confirms
-// the loss, and stays critical until knet has a link again. It is never critical if the peer never answered and the
+// severityOf grades the loss of one peer of the cut. Silence alone may be a dead agent, so the loss is critical only when something
+// else confirms it. It then stays critical until knet has a link again. It is never critical if the peer never answered and the
 // local Corosync has no current status.
 func (c *cut) severityOf(f *Facts, p *Peer) checker.Severity {
 	long := p.Gap >= f.WarnAfter(p.Interval)
@@ -235,8 +239,8 @@ func (c *cut) severityOf(f *Facts, p *Peer) checker.Severity {
 	return finding.Grade(long)
 }
 
-// silenceSuffices reports whether the silence of a peer is critical although nothing confirms it: knet has had its
-// time, and several agents do not fail at the same moment.
+// silenceSuffices reports whether the silence of a peer is critical although nothing confirms it. That requires that knet has had
+// time to react, and that several peers fell silent together, which dead agents would hardly do.
 func (c *cut) silenceSuffices(f *Facts, p *Peer) bool {
 	if f.In.Probing.Flooded || p.Gap < p.confirmedWithin(f) {
 		return false

@@ -23,8 +23,8 @@ type localDaemon struct {
 
 	// These describe what has changed since the last Step.
 	SeenBefore bool // An earlier Step knew the state of the daemon.
-	lossLogged bool // The log has a new loss of the token.
-	TokenLost  bool // The log or the counter shows a loss that was not known.
+	lossLogged bool // The log has a new token timeout.
+	TokenLost  bool // The log or the counter shows a new token timeout.
 	quorumLost bool // NoQuorum has become true.
 }
 
@@ -161,8 +161,8 @@ func (m *daemonState) followRun(f *Facts) {
 	m.running = running || (m.running && s.Daemon != corosync.DaemonStopped)
 }
 
-// followToken collects evidence of a late or lost token: counters, age and log lines. The counter and the log both
-// show each loss, and only the first of them counts. Two losses are at least a token timeout apart.
+// followToken collects evidence of a late or lost token from the counters, the age of the token and the log. The counter and the log
+// both show each token timeout, and only the earlier report counts. Two real timeouts are at least a token timeout apart.
 func (d *localDaemon) followToken(f *Facts) {
 	s := &f.In.Status
 	counting := d.lostKnown
@@ -206,7 +206,7 @@ func loggedAt(at, now time.Time) time.Time {
 	return now
 }
 
-// followQuorum tells a loss of quorum from a daemon that has just started and is still looking for the others.
+// followQuorum distinguishes a loss of quorum from a daemon that has just started and is still looking for the others.
 func (d *localDaemon) followQuorum(f *Facts) {
 	if !d.Quorum.Known {
 		return
@@ -229,13 +229,13 @@ func (d *localDaemon) followQuorum(f *Facts) {
 		d.singleAt = f.Now
 	}
 
-	// The first node has no quorum from the moment at which the second is added until that one's Corosync has started.
+	// When a second node is added to a new cluster, the first has no quorum until the second has started Corosync. That is no fault.
 	awaitsSecond := f.Within(d.singleAt, QuorumAfterStart)
 	d.NoQuorum = !d.Quorum.Quorate && shouldHave && !awaitsSecond
 }
 
-// startedInVain reports whether a Corosync that has started during a fault has nobody left to join. Unlike at a planned
-// start, there is then no reason to wait for quorum.
+// startedInVain reports whether a Corosync that has started during a fault has no reachable peer left to join. Unlike at a planned
+// start, there is then no reason to wait before reporting the missing quorum.
 func (d *localDaemon) startedInVain(f *Facts) bool {
 	// The bulletins and the vote of the quorum device take that long to arrive.
 	const heardWithin = 1500 * time.Millisecond

@@ -5,16 +5,16 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// An incident follows one fault over time, and keeps its place. An instruction must fit the network as it is now, with
-// all its faults together. This file finds what is broken now, without a look at the incidents.
+// An incident follows one fault over time, and keeps its location. But a recommended action must fit the network as it is now, with
+// all its faults together. This file finds what is broken now, independently of the incidents.
 
 // Harm is what a path does to its packets now. The worse of what both ends report counts.
 type Harm uint8
 
 const (
 	NoKnownHarm Harm = iota
-	LosesSome        // A ring on it loses its token now and then.
-	LosesMuch        // A ring on it forms again and again.
+	LosesSome        // A ring on this path has occasional token timeouts.
+	LosesMuch        // A ring on this path keeps re-forming.
 	CarriesNothing
 )
 

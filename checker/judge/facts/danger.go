@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file is the only one that decides whether the cluster is in danger. The state of the views, the outage and the wait
-// of good news all follow from its result.
+// Only this file decides whether the cluster is in danger. The cluster status, the outage and the hold on notifications about
+// recovery all follow from its result.
 
 // Danger is what endangers the cluster now.
 type Danger struct {
@@ -21,33 +21,34 @@ type Danger struct {
 	// Resetting are the nodes whose watchdogs count down, by name.
 	Resetting []checker.NodeRef
 
-	// Stopped are the members whose Corosync has been gone for as long as a cut, so that they swallow the token.
+	// Stopped are the members whose Corosync has been gone for longer than a gap, so that the token is lost at them.
 	Stopped []uint32
 
-	// CorosyncGone says that the ring has decided, and that no cut keeps the missing nodes away: their Corosync does not
-	// run, or this node has never seen them.
+	// CorosyncGone says that the membership is decided, and that the missing nodes are not cut off: their Corosync is not running,
+	// or this node has never seen them.
 	CorosyncGone bool
 
 	nearAt time.Time // when quorum or a watchdog was last in question
 }
 
-// readDanger gets the Danger of the last Step.
+// readDanger derives the present danger. prev is the Danger of the last Step.
 func readDanger(f *Facts, prev *Danger) Danger {
 	d := Danger{Resetting: resettingNodes(f), Stopped: stoppedMembers(f), CorosyncGone: corosyncGone(f), nearAt: prev.nearAt}
 	d.Threats = threats(f, &d, prev)
 
 	o := f.Split
 	coming := o != nil && !o.Happened
-	d.Decided = d.CorosyncGone || o != nil && o.Transitive && f.Split.Decided()
-	d.Loses = LacksQuorum(f) || o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID)
+	d.Decided = d.CorosyncGone || (o != nil && o.Transitive && f.Split.Decided())
+	d.Loses = LacksQuorum(f) || (o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID))
 	d.Repaired, d.FaultyLastLink, d.Rebooting = AwaitsRing(f), f.FaultyLastLink, len(f.Rebooting) > 0
 	d.HasBackup = len(f.Writes.InUse) > 0 && len(f.Writes.Last) == 0
-	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming && !slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })
+	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming &&
+		!slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })
 
-	// A ring counts as unsettled for a minute. That says nothing once the network is sound.
-	restless := f.Ring.Forming || f.Ring.Unsettled && (len(f.Damage) > 0 || f.FaultyLastLink)
+	// Ring.Unsettled stays true for a minute. Ignore it once the network is healthy, or it would delay the all-clear.
+	unstable := f.Ring.Forming || (f.Ring.Unsettled && (len(f.Damage) > 0 || f.FaultyLastLink))
 	fence := len(d.Resetting) > 0 || d.Has(outage.Countdown) || d.Has(outage.BadLink)
-	if restless || fence || coming || o != nil && !o.Transitive || LacksQuorum(f) {
+	if unstable || fence || coming || (o != nil && !o.Transitive) || LacksQuorum(f) {
 		d.nearAt = f.Now
 	}
 	d.Near = f.Within(d.nearAt, policy.ClearAfter)
@@ -55,7 +56,8 @@ func readDanger(f *Facts, prev *Danger) Danger {
 	return d
 }
 
-// threats returns the reasons for an alarm. One that goes on keeps its time. A lost member or quorum lasts until it is back.
+// threats returns the reasons for an alarm. A threat that continues keeps its start time, so that it is not reported as new. A lost
+// member or lost quorum stays a threat until it is back.
 func threats(f *Facts, d, prev *Danger) (all []outage.Threat) {
 	add := func(kind outage.ThreatKind, node uint32, since time.Time) {
 		if before := prev.Find(kind, node); before != nil {
@@ -73,15 +75,16 @@ func threats(f *Facts, d, prev *Danger) (all []outage.Threat) {
 			all = append(all, outage.Threat{Kind: outage.Countdown, Node: r.Node, Since: r.Foreseen, Near: near, Own: faultBehind(f, r) != incident.Unknown})
 		}
 	}
-	if f.Shutdown.FaultAt.Equal(f.Now) || prev.Has(outage.NoQuorum) && !f.Daemon.Quorate() {
+	if f.Shutdown.FaultAt.Equal(f.Now) || (prev.Has(outage.NoQuorum) && !f.Daemon.Quorate()) {
 		add(outage.NoQuorum, 0, f.Shutdown.LostAt)
 	}
 	away := func(node uint32) bool { return f.Absent(node) && !f.Daemon.NotRunning() }
 	for _, p := range f.Peers {
 		id := p.Node.ID
-		if p.IsLoss() || prev.Find(outage.Lost, id) != nil && away(id) {
+		if p.IsLoss() || (prev.Find(outage.Lost, id) != nil && away(id)) {
 			add(outage.Lost, id, f.Now)
-		} else if fences := FencesOf(f, []checker.NodeRef{f.Ref(id)}); fences != nil && away(id) { // This node may have booted since.
+		} else if fences := FencesOf(f, []checker.NodeRef{f.Ref(id)}); fences != nil && away(id) {
+			// The peer was fenced. This node may have rebooted since, and then has not seen the peer leave.
 			add(outage.Lost, id, fences[0].At)
 		}
 	}
@@ -102,7 +105,8 @@ func threats(f *Facts, d, prev *Danger) (all []outage.Threat) {
 	return all
 }
 
-// storedThreats returns the losses that stored incidents have. A restarted agent has not seen them begin.
+// storedThreats returns the lost members and lost quorum in stored incidents. A restarted agent has not seen those losses happen,
+// and would otherwise send an all-clear.
 func storedThreats(open []checker.Incident) (all []outage.Threat) {
 	for k := range open {
 		i := &open[k]
@@ -117,15 +121,17 @@ func storedThreats(open []checker.Incident) (all []outage.Threat) {
 	return all
 }
 
-// UnsafeReason returns the most important sign that a node has lost quorum, or is about to lose it or to reset, or "". Not each
-// is a threat: most lost tokens cost no member, and a shutdown costs the quorum. usual says that a known fault has cost the token.
+// UnsafeReason returns the most important sign that a node has lost quorum, is about to lose it, or is about to be fenced, or "".
+// Not every such sign is a threat that pages: most token timeouts cost no member, and a planned shutdown costs quorum. usual says
+// that a known fault has caused the token timeout.
 func UnsafeReason(f *Facts, usual bool) checker.ReasonCode {
 	resetting := f.Danger.Resetting
 
 	switch {
 	case slices.Contains(resetting, checker.NodeRef{Name: f.OwnName}):
 		return checker.ReasonReset
-	case f.Split != nil: // It includes the resets of other nodes.
+	case f.Split != nil:
+		// A partition includes the fencing of other nodes.
 		return checker.ReasonSplit
 	case len(resetting) > 0:
 		return checker.ReasonReset
@@ -142,15 +148,16 @@ func UnsafeReason(f *Facts, usual bool) checker.ReasonCode {
 	return ""
 }
 
-// unsettles reports whether a peer keeps the ring from counting as settled: it is a member without quorum, if only until it has
-// synchronized, or its Corosync runs outside.
+// unsettles reports whether a peer keeps the ring from counting as settled: the peer is a member without quorum, if only until it
+// has synchronized, or its Corosync runs outside the ring.
 func unsettles(f *Facts, p *Peer) bool {
 	runs := f.Current(p.View) && p.View.Corosync
 
-	return p.Member == checker.Yes && runs && !p.View.Quorate || !p.Lost() && Expelled(f, p)
+	return (p.Member == checker.Yes && runs && !p.View.Quorate) || (!p.Lost() && Expelled(f, p))
 }
 
-// resettingNodes returns the nodes whose watchdogs count down. Another node whose time is over has been reset already.
+// resettingNodes returns the nodes whose watchdogs count down. A peer whose countdown has expired has been fenced already, and is
+// omitted.
 func resettingNodes(f *Facts) (nodes []checker.NodeRef) {
 	if f.HA == nil {
 		return nil
@@ -182,7 +189,7 @@ func corosyncGone(f *Facts) bool {
 		return false
 	}
 
-	undecided := f.Ring.Forming && !slices.Equal(f.OwnSide.Side, d.Members) || !d.Decided(d.Members)
+	undecided := (f.Ring.Forming && !slices.Equal(f.OwnSide.Side, d.Members)) || !d.Decided(d.Members)
 	gone := PeersWith(f, func(f *Facts, p *Peer) bool {
 		left := p.Member == checker.No && p.State.Left == LeftCleanly && !CorosyncRuns(f, p.Node.ID)
 

@@ -53,8 +53,8 @@ func readDevice(f *Facts, prev []deviceState) (*checker.Device, []deviceState) {
 	return device, states
 }
 
-// heuristics returns the results that the server counts, as votequorum.Config has them; nil unless some fail. Nodes
-// without a known failure are taken to pass, because all have the same commands.
+// heuristics returns the results of the QDevice heuristics as votequorum.Config has them, or nil if none fails. Nodes without a
+// known failure are assumed to pass, because all nodes run the same commands.
 func heuristics(d *checker.Device) map[uint32]int {
 	fails := func(n checker.DeviceNode) bool {
 		return n.Heuristics == checker.No || n.Problem == checker.DeviceHeuristics

@@ -11,15 +11,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 )
 
-// This file judges one node and the quorum device. The evidence is, best first: the local daemon and the local probes,
-// a peer's bulletin, and the node's row in the local votequorum.
+// This file determines whether one node reaches the QDevice. The evidence is, best first: the local daemon and the local probes, a
+// peer's bulletin, and the node's row in the local votequorum.
 
 const (
 	// deviceReadingLasts is how long a reading of corosync-qdevice, or of votequorum, describes the present.
 	deviceReadingLasts = 10 * time.Second
 
-	// deviceNewsLag is how much older than its arrival the content of a bulletin may be.
-	deviceNewsLag = 500 * time.Millisecond
+	// deviceBulletinLag is how much older than its arrival the content of a bulletin may be.
+	deviceBulletinLag = 500 * time.Millisecond
 )
 
 // deviceHeartbeat returns the time between the echo requests of corosync-qdevice.
@@ -31,8 +31,8 @@ func deviceHeartbeat(f *Facts) time.Duration {
 // the longest time that the daemon needs to connect again: an attempt that times out, and a pause.
 func deviceNotices(f *Facts) time.Duration { return 2*deviceHeartbeat(f) + 5*time.Second }
 
-// deviceNode judges a node, and updates the state of its problem. Without evidence the last problem stays: a node that
-// is cut off has not been repaired for that.
+// deviceNode evaluates one node, and updates the state of its problem. Without evidence the last problem stays, because losing
+// contact with a node does not repair it.
 func deviceNode(f *Facts, m *deviceState) checker.DeviceNode {
 	p := f.Peer(m.Node)
 
@@ -126,7 +126,7 @@ func deviceOwesVote(f *Facts) bool {
 func judgeDevice(f *Facts, m *deviceState, n checker.DeviceNode, path tcpprobe.Path) checker.DeviceNode {
 	connected := n.Daemon == checker.DeviceDaemonConnected
 
-	// Probes that fail while the daemon gets answers meet a filter, and prove nothing.
+	// If the probes fail while the daemon gets answers, a firewall drops the probes, and they prove nothing.
 	failing := path.State == tcpprobe.Silent || path.State == tcpprobe.Closed
 	if failing && connected && (path.Answered.IsZero() || n.Heard.After(path.Since)) {
 		path = tcpprobe.Path{}
@@ -159,8 +159,8 @@ func judgeDevice(f *Facts, m *deviceState, n checker.DeviceNode, path tcpprobe.P
 	return n
 }
 
-// awaitDevice judges a daemon that lacks its connection or its vote although no probe shows a cut. For some seconds
-// that is usual, after its start and after a repair.
+// awaitDevice evaluates a daemon that lacks its connection or its vote although the probes show no cut. That is normal for some
+// seconds after its start and after a repair, so it becomes a problem only if it lasts.
 func awaitDevice(f *Facts, m *deviceState, path checker.PathState) {
 	since := cmp.Or(m.waiting, f.Now)
 
@@ -231,7 +231,7 @@ func reportedDeviceNode(f *Facts, m *deviceState, v *checker.PeerView) checker.D
 		LossRatio:  b.LossRatio,
 	}
 	if b.HeardAgo >= 0 {
-		n.Heard = v.At.Add(-b.HeardAgo - deviceNewsLag)
+		n.Heard = v.At.Add(-b.HeardAgo - deviceBulletinLag)
 	}
 
 	if m.Loss = 0; n.Path == checker.PathDegraded {
@@ -240,7 +240,7 @@ func reportedDeviceNode(f *Facts, m *deviceState, v *checker.PeerView) checker.D
 
 	since := v.At.Add(-b.ProblemFor)
 	setDeviceProblem(f, m, knownValue(b.Problem, checker.DeviceStopped), since)
-	if m.Problem != checker.DeviceFine && m.Since.Sub(since).Abs() > 2*deviceNewsLag {
+	if m.Problem != checker.DeviceFine && m.Since.Sub(since).Abs() > 2*deviceBulletinLag {
 		m.Since = since
 	}
 

@@ -22,7 +22,7 @@ func readDisks(f *Facts, prev []checker.NodeDisk) (disks []checker.NodeDisk) {
 		}
 	}
 	for _, d := range prev {
-		if p := f.Peer(d.Node.ID); len(f.Nodes) == 0 || p != nil && !f.Current(p.View) {
+		if p := f.Peer(d.Node.ID); len(f.Nodes) == 0 || (p != nil && !f.Current(p.View)) {
 			disks = append(disks, d)
 		}
 	}
@@ -36,7 +36,7 @@ func readDisks(f *Facts, prev []checker.NodeDisk) (disks []checker.NodeDisk) {
 func ownDisk(f *Facts) checker.Disk {
 	disk, failed := f.In.Disk, f.In.FenceLog.DiskError
 
-	// On a full disk the journal may miss the restart. A later status of the LRM shows it, too.
+	// On a full disk, the journal may miss the restart of pmxcfs. A later write by the LRM also shows that pmxcfs works again.
 	lrm, _ := f.In.Proxmox.HA.LRM(f.OwnName)
 	stopped := !failed.IsZero() && !lrm.Stamp.After(failed.Add(proxmox.LRMRound))
 
@@ -67,7 +67,8 @@ var diskCauses = map[checker.DiskFault]proxmox.FenceCause{
 	checker.DiskFailed: proxmox.FenceDiskFailed,
 }
 
-// belowPmxcfs returns the disk as the cause of this node's countdown, if the given cause is only its symptom.
+// belowPmxcfs returns the faulty disk as the cause of this node's countdown, if the given cause is only its symptom. Restarting the
+// daemon that seems to hang would not help.
 func belowPmxcfs(f *Facts, cause proxmox.FenceCause) proxmox.FenceCause {
 	symptoms := []proxmox.FenceCause{
 		proxmox.FencePmxcfsHung, proxmox.FencePmxcfsStopped, proxmox.FenceLRMBlocked, proxmox.FenceCRMBlocked,

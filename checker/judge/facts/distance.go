@@ -10,7 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file finds the round trip that a path has without a queue.
+// This file finds the latency that a path has without congestion. After a change to a longer route that latency must rise, or the
+// path would count as congested forever.
 
 // distanceState follows the length of a path. The agent stores the exported fields, because a queue may be full at its start.
 type distanceState struct {
@@ -68,8 +69,8 @@ func (p *Path) followDistance(f *Facts) {
 	}
 }
 
-// mayBeDistance reports whether nothing but its delay speaks for the queue of a path. Traffic makes a queue vary or drop
-// packets. A wait as long as the retransmit timer of the token is always a queue.
+// mayBeDistance reports whether the added latency of a path could be a longer route. Real congestion varies, drops packets, or is
+// explained by a port or a task. Latency as high as the token retransmit timeout is never accepted as normal.
 func (p *Path) mayBeDistance(f *Facts) bool {
 	ofTraffic := p.Queue.AtPort() || p.Queue.Task != "" || p.Loss.Shows()
 	tooFar := f.Clustered && p.Queue.Wait.Duration() >= f.Timers.TokenRetransmit

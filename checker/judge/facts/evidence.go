@@ -10,9 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file has the facts as package incident reads them.
+// This file converts the facts into the input of package incident.
 
-// Evidence returns all but the symptoms, which come from the findings.
+// Evidence returns the evidence for package incident, without the symptoms, which come from the findings.
 func Evidence(f *Facts, open incident.Open) incident.Evidence {
 	e := incident.Evidence{
 		Now:     f.Now,
@@ -72,7 +72,9 @@ func costs(f *Facts) []incident.Cost {
 	var out []incident.Cost
 	if f.Daemon.TokenLost {
 		out = append(out, incident.Cost{At: f.Daemon.LostAt})
-	} else if f.Ring.LostSince.Equal(f.Now) && f.Daemon.SeenBefore && len(NonMembers(f)) == 0 { // The token also rests while a node joins.
+	} else if f.Ring.LostSince.Equal(f.Now) && f.Daemon.SeenBefore && len(NonMembers(f)) == 0 {
+		// The token is overdue, although no timeout was logged. That counts only with a full membership, because the token also
+		// pauses while a node joins.
 		out = append(out, incident.Cost{At: f.Now})
 	}
 	for _, p := range f.Peers {
@@ -89,7 +91,7 @@ func costs(f *Facts) []incident.Cost {
 	return out
 }
 
-// countdowns returns those that run.
+// countdowns returns the fencing countdowns that are running.
 func countdowns(f *Facts, open incident.Open) (all []incident.Countdown) {
 	for k := range f.Resets {
 		if r := &f.Resets[k].Reset; r.Running() {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync/votequorum"
 )
 
-// Facts is what holds at one instant. The readers make it, and after them nothing changes it or what it points to.
-// It has no way to the last State: if a rule needs to know that something has changed, a reader says so in a field.
+// Facts is what is true at one instant. The readers build it, and afterwards nothing changes it or what it points to. It gives no
+// access to the last State: if a rule needs to know that something has changed, a reader says so in a field.
 type Facts struct {
 	In *checker.Input
 
@@ -62,10 +62,10 @@ type Facts struct {
 	lossInUse    lossInUse
 	Rebooting    []uint32 // See readRebooting.
 
-	// FaultyLastLink says that two nodes depend on a path that loses or delays packets.
+	// FaultyLastLink says that the only working link between two nodes has packet loss or high latency.
 	FaultyLastLink bool
 
-	// Relieved are the nodes on which somebody has taken the emergency step.
+	// Relieved are the nodes that run with the emergency timers.
 	Relieved []uint32
 
 	// Device is nil if the cluster has no quorum device. DeviceStates has the order of its nodes.
@@ -75,7 +75,7 @@ type Facts struct {
 	// Voting has the configured rules of votequorum, with the present results of the heuristics.
 	Voting votequorum.Config
 
-	// Split is the effect of the present faults. It is nil if the membership is not in question.
+	// Split is the present or predicted network partition. It is nil if the membership is not in question.
 	Split *checker.Outcome
 
 	// Division has the sides of Split, for package incident.
@@ -106,16 +106,16 @@ type Facts struct {
 	// NoSpareSince is zero unless the cluster lacks a spare vote that it should have.
 	NoSpareSince time.Time
 
-	// Protection says for how long planned work or the emergency step has not been undone.
+	// Protection says for how long disarmed HA, maintenance, stopped agents and the emergency timers have lasted.
 	Protection protection
 
-	// Writes says which paths are too bad for an armed HA.
+	// Writes says which paths are too unreliable for an armed HA.
 	Writes haWrites
 
 	// Danger is what all of that means for the cluster.
 	Danger Danger
 
-	// Standing has the costs of the next failures.
+	// Standing has the predicted impact of each further failure.
 	Standing StandingState
 }
 
@@ -169,8 +169,8 @@ func (f *Facts) Departed(node uint32) bool {
 	}
 
 	// When a node boots, its agent starts before its Corosync.
-	booting := f.Daemon.RunningAt.IsZero() && f.Daemon.NotRunning() || p.awaitsMembership(f)
-	failed := p.LostEarlier || p.seemsLost(f) || p.CutOffNow() && p.State.SeenMember
+	booting := (f.Daemon.RunningAt.IsZero() && f.Daemon.NotRunning()) || p.awaitsMembership(f)
+	failed := p.LostEarlier || p.seemsLost(f) || (p.CutOffNow() && p.State.SeenMember)
 	neverJoined := p.State.Left == NotLeft && (p.Member == checker.No || booting) && !failed
 
 	// Without its own Corosync, this node learns of a departure only from the goodbye of the agent.

@@ -10,8 +10,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// One lost ping makes knet take a link down for two seconds. Probes show that the path still works, but a member without an agent
-// answers none. This file waits for such a link to return, and counts its flaps, which are the only sign of its loss.
+// One lost ping makes knet take a link down for two seconds. Normally the probes show that the path still works, but a member
+// without an agent answers none. This file waits for such a link to return before it counts as down, and counts its flaps, which are
+// the only sign of its packet loss.
 
 // unprobedFlaps is a series of flaps on a path without an agent at its other end.
 type unprobedFlaps struct {
@@ -24,7 +25,8 @@ type unprobedFlaps struct {
 // Two flaps in a row keep a link down for less than flapsLast token timeouts.
 const flapsLast = 1.5
 
-// readUnprobedFlaps follows the paths to members without an agent. It waits for no link while the probes show a downtime elsewhere.
+// readUnprobedFlaps follows the paths to members without an agent. While the probes show a new downtime elsewhere, a link that goes
+// down is taken as part of that fault, not as a flap.
 func readUnprobedFlaps(f *Facts, paths []*Path) {
 	downtime := newDowntime(f, paths)
 	expected := slices.ContainsFunc(paths, func(p *Path) bool { return p.State.Flaps.seen != nil })
@@ -55,8 +57,8 @@ func (p *Path) Unprobed() bool {
 	return p.Obs.Err == "" && (!p.Heard || agentGone)
 }
 
-// mayFlap reports whether knet has had the link down only for as long as a lost ping explains. Where flaps are expected, a late
-// token does not prove a cut: some of them cost the token.
+// mayFlap reports whether knet has had the link down only for as long as a lost ping explains. expected says that links have flapped
+// before. A late token then proves no cut, because some flaps cause token timeouts.
 func (p *Path) mayFlap(f *Facts, expected bool) bool {
 	if p.Knet != checker.KnetDisconnected || !p.State.Flaps.watched || f.Daemon.Member(p.Obs.Node) == checker.No {
 		return false
@@ -69,7 +71,8 @@ func (p *Path) mayFlap(f *Facts, expected bool) bool {
 	return !KnetCritical(f, since, f.Ago(since))
 }
 
-// countFlaps counts a flap when its link is up again. A member that has left begins anew, so that the incident of its cut can end.
+// countFlaps counts a flap when its link is up again. The count is cleared when the member leaves, so that the incident about its
+// loss can end.
 func (p *Path) countFlaps(f *Facts) {
 	s := &p.State.Flaps
 	if f.Ago(s.Series().Recurrence().Last) > policy.LongestCalm || f.Daemon.Member(p.Obs.Node) == checker.No {
@@ -89,7 +92,8 @@ func (p *Path) countFlaps(f *Facts) {
 	}
 }
 
-// readReportedFlaps takes the flaps of such links out of the bulletins in the facts. It returns all those that peers have down.
+// readReportedFlaps hides the flaps of such links in the copies of the bulletins in f.Views. It returns all such links that peers
+// have down.
 func readReportedFlaps(f *Facts, prev []flap) (down []flap) {
 	for n, v := range f.Views {
 		for k := range v.Paths {
@@ -109,8 +113,8 @@ func readReportedFlaps(f *Facts, prev []flap) (down []flap) {
 	return down
 }
 
-// peerMayFlap reports whether a lost ping explains that a peer has had a link down since then. It does not if this node has given
-// up on its own link: the place of that cut needs the paths of all nodes at once.
+// peerMayFlap reports whether a lost ping explains why a peer has had a link down since then. That is not assumed once this node
+// counts its own link as down, because locating that cut needs the paths of all nodes at once.
 func peerMayFlap(f *Facts, theirs *mesh.Path, since time.Time) bool {
 	upHere := func(p *Path) bool {
 		return p.compare(theirs.Node, theirs.Link) == 0 && p.Unprobed() && p.Knet == checker.KnetConnected

@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// This file grades each path once, whether this node probes it or a bulletin reports it. The costs of the next failures and
-// the instructions both rest on these grades.
+// This file grades each path once, whether this node probes it or a bulletin reports it. The prediction of further failures and the
+// recommended actions are both based on these grades.
 
 // linkHealth is the state of one link between two nodes. The worse of what both ends report counts.
 type linkHealth uint8
@@ -19,7 +19,7 @@ type linkHealth uint8
 const (
 	linkUnobserved linkHealth = iota
 	linkWorks
-	linkFailing // Only the level of its place makes a link count as failing.
+	linkFailing // It works, but an incident on it has a raised level.
 	LinkDown
 )
 
@@ -69,7 +69,8 @@ func readGrades(f *Facts) []grade {
 		for k := range v.Paths {
 			p := &v.Paths[k]
 			beforeStart := p.Node == f.Local.ID && p.Gap > 0 && p.Gap+f.Ago(v.At) >= f.Ago(f.Started)
-			if !beforeStart && f.Node(p.Node) != nil { // The peer got no answers before this agent ran.
+			if !beforeStart && f.Node(p.Node) != nil {
+				// beforeStart excludes a gap that only shows that this agent was not running yet.
 				r := reportedReading(f, v, p)
 				r.outdated = p.Node == f.Local.ID || slices.Contains(recovered, v.Node) || slices.Contains(recovered, p.Node)
 				grades = append(grades, f.grade(r, stopped))
@@ -119,8 +120,8 @@ func reportedReading(f *Facts, v *checker.PeerView, p *mesh.Path) reading {
 	return r
 }
 
-// grade judges a reading. A gap or a flap leaves a link as it was: they count through the level of their place.
-// Corosync does not run on the nodes in stoppedOn.
+// grade classifies a reading. A gap or a flap does not change the health of a link: those count through the level of their incident.
+// stoppedOn are the nodes whose Corosync is not running.
 func (f *Facts) grade(r reading, stoppedOn []uint32) grade {
 	g := grade{Path: r.path, connected: r.knet == checker.KnetConnected}
 
@@ -138,10 +139,10 @@ func (f *Facts) grade(r reading, stoppedOn []uint32) grade {
 	}
 
 	// If knet still uses a silent path, only the agent at its end may be gone.
-	silent := r.gap >= BulletinLag/2 || !r.probed && f.Ago(f.Started) >= BulletinLag
+	silent := r.gap >= BulletinLag/2 || (!r.probed && f.Ago(f.Started) >= BulletinLag)
 	switch {
 	case silent && r.outdated:
-	case silent && (r.knet == checker.KnetDisconnected || r.probed && (r.knet == checker.KnetUnknown || r.gap >= f.CutAfter)):
+	case silent && (r.knet == checker.KnetDisconnected || (r.probed && (r.knet == checker.KnetUnknown || r.gap >= f.CutAfter))):
 		g.harm = CarriesNothing
 	case r.loss >= muchLoss:
 		g.harm = LosesMuch

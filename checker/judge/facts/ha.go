@@ -19,7 +19,7 @@ type watchdogs struct {
 	Booted time.Time   // When this node's watchdog-mux started, if that is known.
 
 	guests   map[string][]string  // The names of the guests that run or may run, by node.
-	Foreseen map[string]time.Time // Since when the outcome of a cut has announced the reset of a node.
+	Foreseen map[string]time.Time // Since when a predicted partition has announced the fencing of each node.
 }
 
 // nodeFence is the known state of a node's watchdog and the countdown that follows from it.
@@ -44,8 +44,8 @@ type haState struct {
 	foreseen  map[string]time.Time // See watchdogs.
 }
 
-// readWatchdogs evaluates every node's watchdog, and adds the resets that a cut costs to the Outcome. If Proxmox VE's
-// HA status is unknown, this node's files in /run and its log are still used.
+// readWatchdogs evaluates every node's watchdog, and adds the fencing that a partition causes to f.Split. If Proxmox VE's HA status
+// is unknown, this node's files in /run and its log are still used.
 func readWatchdogs(f *Facts, prev *haState) (watchdogs, haState) {
 	m := *prev
 
@@ -88,7 +88,7 @@ func (m *haState) countGuests(s *proxmox.Snapshot) {
 	for i := range s.Guests {
 		g := &s.Guests[i]
 
-		// The reports of a node end when its /etc/pve hangs, but it cannot start a guest then either.
+		// A node stops reporting when its /etc/pve hangs. It cannot start a guest then either, so a stopped guest is still stopped.
 		stillStopped := g.Running == checker.Unknown && m.stopped[g.ID] == g.Node && m.goesDown(g.Node)
 		if !g.MayRun() || stillStopped {
 			stopped[g.ID] = g.Node
@@ -154,6 +154,7 @@ func (m *haState) followNodes(f *Facts, ha *checker.HA) []nodeFence {
 		n.out = m.fence(f, &n.in)
 		switch {
 		case n.out.Cause.WaitsForRing() && (f.Unrest.Explains || len(f.lossInUse.paths) > 0):
+			// The service only seems to hang because the ring is unstable or lossy. Blaming it would recommend a useless restart.
 			n.out.Cause = proxmox.FenceRing
 		case m.waitsForTransfer(f, n, node):
 			n.out.Cause = proxmox.FenceJoin
@@ -200,7 +201,8 @@ func (m *haState) fenceInput(f *Facts, node *haNodeState) proxmox.FenceInput {
 
 	loss, loses := quorumLossOf(f, node.Name)
 	if loses {
-		if !in.Cut.Known() && !loss.since.IsZero() { // The node has renewed nothing since.
+		if !in.Cut.Known() && !loss.since.IsZero() {
+			// The node cannot have renewed its watchdog since the partition began.
 			in.Cut = proxmox.Span{Earliest: loss.since, Likely: loss.since, Latest: loss.since}
 		}
 		if loss.happened {
@@ -252,12 +254,13 @@ func (m *haState) fence(f *Facts, in *proxmox.FenceInput) proxmox.Fence {
 	if in.Node == f.OwnName {
 		fence.Cause = m.own.afterDisk(f, belowPmxcfs(f, fence.Cause))
 	}
-	if fence.Expired && fence.Cause != proxmox.FenceKilled { // A repair that came too late does not change why it resets.
+	if fence.Expired && fence.Cause != proxmox.FenceKilled {
+		// A repair that came too late does not change why the node is fenced.
 		fence.Cause = cmp.Or(m.recordedCause(in.Node), fence.Cause)
 	}
 
-	// The ring that follows the repair of a cut has no quorum until every corosync-qdevice has been heard, also one
-	// that does not reach its server.
+	// After a repair, the new ring has no quorum until every corosync-qdevice has answered, including one that cannot reach its
+	// server. The repair must therefore come one heartbeat earlier.
 	ofNetwork := fence.Cause == proxmox.FenceNoQuorum || fence.Cause == proxmox.FenceRing
 	if device := f.Voting.Device; device != nil && ofNetwork && !fence.Deadline.IsZero() {
 		fence.Deadline = fence.Deadline.Add(-corosync.DeviceHeartbeat(device.Timeout))
@@ -279,16 +282,16 @@ func (m *haState) fence(f *Facts, in *proxmox.FenceInput) proxmox.Fence {
 	return fence
 }
 
-// awaitsFiles reports whether a peer has come into this ring so recently that pmxcfs may not have synchronized with it, and
-// no countdown was known before. It is this node that has been away then.
+// awaitsFiles reports whether a peer has joined this ring so recently that pmxcfs may not have synchronized, and no countdown was
+// known before. It is then this node that was away, and its stale copy of the peer's status would look like a countdown.
 func (m *haState) awaitsFiles(f *Facts, in *proxmox.FenceInput) bool {
 	p := f.PeerNamed(in.Node)
 
 	return p != nil && p.Member == checker.Yes && f.Within(p.State.JoinedAt, resuming) && !m.goesDown(in.Node)
 }
 
-// mayStillBeOff reports whether all that is known of a peer is older than the boot of this node, as after a loss of
-// power of the whole cluster.
+// mayStillBeOff reports whether everything known about a peer is older than the boot of this node, as after a power failure of the
+// whole cluster.
 func (m *haState) mayStillBeOff(f *Facts, in *proxmox.FenceInput) bool {
 	p := f.PeerNamed(in.Node)
 	unseen := p != nil && !p.State.SeenMember && p.View == nil

@@ -8,9 +8,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// A node knows its own watchdog better than others can infer from files, so it tells them in its bulletins.
+// A node knows its own watchdog better than others can infer from files, so it reports the state in its bulletins.
 
-// bulletinAge is how long a bulletin may have waited for its probe. Its times are that much too late.
+// bulletinAge is how long a bulletin may have waited for its probe. The times in it may be that much too late.
 const bulletinAge = time.Second
 
 // fromBulletin is the HANode.Basis of what a node has said itself.

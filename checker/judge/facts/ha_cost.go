@@ -11,12 +11,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file computes what the resets after a cut would cost.
+// This file predicts the impact of the fencing that follows a network partition.
 
 // maxNames bounds ResetCost.Names.
 const maxNames = 20
 
-// addResets adds to an Outcome the nodes that reset, and those that may.
+// addResets adds to an Outcome the nodes that will be fenced, and those that may be.
 func (m *haState) addResets(o *checker.Outcome, f *Facts, fences []nodeFence) {
 	if len(o.Loses) > 0 {
 		mayBeArmed := func(n checker.NodeRef) bool {
@@ -42,7 +42,7 @@ func (m *haState) addResets(o *checker.Outcome, f *Facts, fences []nodeFence) {
 	}
 }
 
-// resetCost returns the cost of the present cut: the armed nodes that lose quorum reset, their guests go down, and HA
+// resetCost returns the impact of the present partition: the armed nodes that lose quorum are fenced, their guests go down, and HA
 // restarts the services that it can.
 func (m *haState) resetCost(f *Facts, fences []nodeFence) *checker.ResetCost {
 	o := f.Split
@@ -149,7 +149,8 @@ func (m *blastState) next(f *Facts, loses []checker.NodeRef) *blastState {
 	return &blastState{at: s.At, loses: loses, blast: s.BlastRadius(names...)}
 }
 
-// noteForeseen records since when the outcome of a cut has announced the reset of each node.
+// noteForeseen records since when the fencing of each node has been predicted. A countdown that was predicted needs no second page
+// when it begins.
 func (m *haState) noteForeseen(f *Facts) {
 	old := m.foreseen
 	m.foreseen = nil

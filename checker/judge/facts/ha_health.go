@@ -9,11 +9,11 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file watches whether HA itself works. A status has the time of its writer's clock, so its age proves nothing.
-// What counts is for how long this node has seen it unchanged while its writer could have written.
+// This file checks whether HA itself works. A status carries the time of its writer's clock, which may be wrong, so its age proves
+// nothing. What counts is how long this node has seen the status unchanged while its writer could have written.
 
 const (
-	// DoubtedAfter is how long a daemon may write nothing before no move and no restart is promised that needs it.
+	// DoubtedAfter is how long a daemon may write nothing before predictions stop relying on it to move or restart guests.
 	DoubtedAfter = 4 * proxmox.LRMRound
 
 	// lrmStuckAfter is longer than the countdown of an LRM that holds its watchdog, which has its own incident.
@@ -41,7 +41,7 @@ type haHealth struct {
 	read, seen time.Time
 }
 
-// HAWait is a status that has to change: that of a daemon, or that of a guest in trouble.
+// HAWait is a status that is expected to change: that of a daemon, or that of a guest in the state error, fence or recovery.
 type HAWait struct {
 	Fault incident.HAFault
 	Node  string
@@ -71,7 +71,7 @@ type haSubject struct {
 
 func (w *HAWait) subject() haSubject { return haSubject{w.Fault, w.Node, w.Guest, w.Stamp} }
 
-// patience returns how long a status may stay as it is.
+// patience returns how long a status may stay unchanged before it counts as stuck.
 func (w *HAWait) patience() time.Duration {
 	switch {
 	case w.Stopped:
@@ -125,16 +125,17 @@ func readHAHealth(f *Facts, prev haHealth) haHealth {
 			managed = w.Lasted < DoubtedAfter
 		}
 
+		// Guests cannot leave these states without a working manager, whose failure has its own incident.
 		needsManager := w.Fault == incident.HAFence || w.Fault == incident.HARecovery
-		w.Stuck = w.Stuck || w.Lasted >= w.patience() && (managed || !needsManager)
+		w.Stuck = w.Stuck || (w.Lasted >= w.patience() && (managed || !needsManager))
 		next.Waits = append(next.Waits, w)
 	}
 
 	return next
 }
 
-// blinded returns the state for a time in which no daemon can write, or this node would not see it. A daemon that was
-// in doubt stays so, and one that was stuck too. The rest of each wait begins anew.
+// blinded returns the state for a time in which no daemon can write, or this node would not see the writes. A daemon that was
+// doubted or stuck stays so. The rest of each wait begins anew, so that an outage does not make all daemons look stuck.
 func (h haHealth) blinded() haHealth {
 	if h.Blind {
 		return h
@@ -153,7 +154,7 @@ func (h haHealth) blinded() haHealth {
 func isDisarmed(ha *proxmox.HA) bool {
 	mayReset := func(l proxmox.LRM) bool { return l.HoldsWatchdog() != checker.No }
 
-	return ha.State == proxmox.HADisarmed || ha.State == proxmox.HADisarming && !slices.ContainsFunc(ha.LRMs, mayReset)
+	return ha.State == proxmox.HADisarmed || (ha.State == proxmox.HADisarming && !slices.ContainsFunc(ha.LRMs, mayReset))
 }
 
 // isManaged reports whether the manager has a service in its status. Without any, it goes idle (HA/CRM.pm work).

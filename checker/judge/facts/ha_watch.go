@@ -55,7 +55,7 @@ func (m *haState) watchOwn(f *Facts, in *proxmox.FenceInput, node *haNodeState) 
 
 	switch {
 	case fault != "" && in.LRM.Lock.After(own.since.Add(time.Second)):
-		// It renews all the same, as in pmxcfs's local mode.
+		// The LRM renews its lock despite the fault, as in pmxcfs's local mode.
 		in.Fault = ""
 		in.Passing = true
 	case fault != "":
@@ -68,7 +68,8 @@ func (m *haState) watchOwn(f *Facts, in *proxmox.FenceInput, node *haNodeState) 
 	}
 }
 
-// countedBeforeStart reports whether the countdown of this node is older than its agent, to which the fault only seems new.
+// countedBeforeStart reports whether the countdown of this node began before its agent started. The fault then only seems new, and
+// gets no grace period.
 func (m *haState) countedBeforeStart(f *Facts) bool {
 	return slices.ContainsFunc(m.Resets, func(r ResetState) bool {
 		return r.Node == f.Local.ID && r.Running() && r.Since.Before(f.Started)
@@ -91,8 +92,7 @@ func ownFault(f *Facts, in *proxmox.FenceInput) (proxmox.FenceCause, time.Time) 
 	return in.Fault, time.Time{}
 }
 
-// watchPeer completes the evidence about another node's watchdog. It matters if that node has no agent that speaks for
-// it.
+// watchPeer completes the evidence about another node's watchdog. That matters if the node has no agent to report its own state.
 func (m *haState) watchPeer(f *Facts, in *proxmox.FenceInput, node *haNodeState) {
 	p := f.PeerNamed(in.Node)
 	if p == nil {
@@ -106,7 +106,7 @@ func (m *haState) watchPeer(f *Facts, in *proxmox.FenceInput, node *haNodeState)
 	state, _ := f.In.Proxmox.Node(in.Node)
 
 	// A node that has just started has neither quorum nor peers. That says nothing about their Corosync.
-	seen := p.State.SeenMember && (quorate || CorosyncStopped(f, p)) || p.State.Left == LeftCleanly
+	seen := (p.State.SeenMember && (quorate || CorosyncStopped(f, p))) || p.State.Left == LeftCleanly
 
 	switch {
 	case p.Member == checker.No && p.State.Left != LeftByLoss && !p.State.InCut && !p.State.LeftAt.IsZero() && seen:

@@ -15,19 +15,19 @@ import (
 // EvidenceFor is how long an observation still counts as present evidence.
 const EvidenceFor = 3 * time.Second
 
-// FaultLasts reports whether there is present evidence of an incident's fault. If not, it is in its calm period.
+// FaultLasts reports whether there is present evidence of an incident's fault. If not, the incident is in its recovery period.
 func FaultLasts(f *Facts, i *checker.Incident) bool {
-	// Light loss gives a symptom only now and then.
+	// Light packet loss gives a symptom only now and then, so its level decides instead.
 	v := &i.Verdict
-	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || v.ActiveLevel > policy.Unusual && !v.Expected(f.Now) && !v.LossIsOver(f.Now))
+	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || (v.ActiveLevel > policy.Unusual && !v.Expected(f.Now) && !v.LossIsOver(f.Now)))
 
 	evident := f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
 
 	return evident && !v.Repaired && !linkIsBack(f, i)
 }
 
-// linkIsBack reports whether the link that an incident has taken down works again between the nodes that run. The nodes that it
-// has cost keep its evidence fresh until they have booted.
+// linkIsBack reports whether the dead link of an incident works again between the running nodes. Fenced nodes keep the evidence of
+// the incident fresh until they have booted, which would otherwise look like a link that is still down.
 func linkIsBack(f *Facts, i *checker.Incident) (back bool) {
 	if len(f.Rebooting) == 0 || i.Cause != incident.Cut || i.Place.Link == incident.AllLinks {
 		return false
@@ -47,42 +47,45 @@ func linkIsBack(f *Facts, i *checker.Incident) (back bool) {
 	return back
 }
 
-// ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is over in a moment and has
-// lately cost the token.
+// ExpectedBack reports whether the fault of an incident is likely to return: it recurs, or it is brief and has recently caused a
+// token timeout.
 func ExpectedBack(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
-	return v.Expected(f.Now) || v.ActiveLevel >= policy.Costly && v.Kind != policy.Cut && !v.LossIsOver(f.Now)
+	return v.Expected(f.Now) || (v.ActiveLevel >= policy.Costly && v.Kind != policy.Cut && !v.LossIsOver(f.Now))
 }
 
-// FailsItsLink reports whether the level of an incident keeps its paths from counting as a link that works.
+// FailsItsLink reports whether an incident makes its paths count as failing, so that predictions do not rely on them.
 func FailsItsLink(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 
 	switch {
 	case v.ActiveLevel <= policy.Unusual, i.Cause == incident.Loss && v.LossIsOver(f.Now), i.Cause.IsLocal(), i.Cause == incident.MTU:
 		return false
-	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks: // A link that is down now is more than failing.
+	case v.Kind == policy.Cut, i.Cause == incident.Cut && i.Place.Link != incident.AllLinks:
+		// A link that is down now is graded as down elsewhere. It counts as failing here only if it keeps going down.
 		return i.Place.Link != incident.AllLinks && v.Expected(f.Now)
-	case i.Cause == incident.Cut && !FaultLasts(f, i) && !v.Expected(f.Now): // Guests that wait for HA keep its level up.
+	case i.Cause == incident.Cut && !FaultLasts(f, i) && !v.Expected(f.Now):
+		// The fault has ended, and only guests that wait for HA keep its level up.
 		return false
 	case i.Cause == incident.Flows:
 		return v.ActiveLevel >= policy.Costly && i.Place.Link != incident.AllLinks
-	case i.Place.Link == incident.AllLinks: // A line that only costs tokens has its own diagnosis.
+	case i.Place.Link == incident.AllLinks:
+		// A fault on all links that only causes token timeouts has its own diagnosis.
 		return v.TooLossy || v.ActiveLevel == policy.Urgent || i.Queue.Full()
 	}
 
 	return true
 }
 
-// queueUnmeasured reports whether the agent has restarted during the queue of an incident, and has yet to measure it.
+// queueUnmeasured reports whether the agent has restarted during congestion, and has yet to measure it again.
 func queueUnmeasured(f *Facts, i *checker.Incident) bool {
 	return i.Queue.Longest > 0 && slices.ContainsFunc(f.Paths, func(p *Path) bool {
 		return p.fullBeforeStart(f) && i.Place.Concerns(f.Edge(p))
 	})
 }
 
-// SplitNoted returns the incidents that are more than noted, and the others.
+// SplitNoted separates the incidents that are at least a warning from those that are only noted.
 func SplitNoted(all []checker.Incident) (open, noted []checker.Incident) {
 	for _, i := range all {
 		if i.Severity >= checker.Warning {

@@ -8,8 +8,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/topology"
 )
 
-// readFaultyLastLink reports whether two nodes have a path that loses or delays packets, and no sound one. Whether HA
-// stands that is the answer of package writes, which comes later.
+// readFaultyLastLink reports whether two nodes have a path with packet loss or high latency, and no healthy path. Package writes
+// determines later whether HA tolerates that.
 func readFaultyLastLink(f *Facts, open []checker.Incident) bool {
 	var slow []*checker.Incident
 	for k := range open {
@@ -26,13 +26,13 @@ func readFaultyLastLink(f *Facts, open []checker.Incident) bool {
 	}
 
 	return slices.ContainsFunc(f.Grades, func(g grade) bool {
-		sound := func(l topology.Link) bool { return !faulty(incident.PathOf(g.Path.A, g.Path.B, l.Number)) }
+		healthy := func(l topology.Link) bool { return !faulty(incident.PathOf(g.Path.A, g.Path.B, l.Number)) }
 
-		return f.Damage[g.Path] != CarriesNothing && !slices.ContainsFunc(f.In.Cluster.Links, sound)
+		return f.Damage[g.Path] != CarriesNothing && !slices.ContainsFunc(f.In.Cluster.Links, healthy)
 	})
 }
 
-// readRelieved returns the nodes whose Corosync runs with the timers of the emergency step, ascending.
+// readRelieved returns the nodes whose Corosync runs with the emergency timers, ascending.
 func readRelieved(f *Facts) (nodes []uint32) {
 	if f.In.Cluster.Relief.Active() {
 		nodes = append(nodes, f.Local.ID)
@@ -47,10 +47,10 @@ func readRelieved(f *Facts) (nodes []uint32) {
 	return nodes
 }
 
-// ReloadHarms reports whether a reload of Corosync would cancel the emergency step while it is needed.
+// ReloadHarms reports whether a reload of Corosync would cancel the emergency timers while they are needed.
 func ReloadHarms(f *Facts) bool { return len(f.Writes.Last) > 0 || NeedsRelief(f) }
 
-// NeedsRelief reports whether the emergency step was taken, and its fault lasts.
+// NeedsRelief reports whether the emergency timers are set, and their fault lasts.
 func NeedsRelief(f *Facts) bool {
 	return len(f.Relieved) > 0 && (f.FaultyLastLink || len(f.Writes.Last) > 0 || f.Split != nil)
 }

@@ -11,11 +11,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/risk/writes"
 )
 
-// A path is measured only while the agents at both of its ends run. When one of them stops, or its node is reset, the symptoms
-// of a fault disappear although nothing was repaired. This file keeps the last measurement of each fault of the network,
-// until a new measurement replaces it.
+// A path is measured only while the agents at both ends run. When an agent stops, or its node is fenced, the symptoms of a fault
+// disappear although nothing was repaired. This file keeps the last measurement of each network fault until a new measurement
+// replaces it.
 
-// LastSeen is a fault of the network as it was last measured. It is stored, so that a restart of this agent repairs nothing either.
+// LastSeen is a network fault as it was last measured. It is stored, so that a restart of this agent does not look like a repair
+// either.
 type LastSeen struct {
 	Key   string
 	Paths []incident.Path
@@ -32,7 +33,7 @@ type LastSeen struct {
 	// Unmeasured says that none of the paths is measured now.
 	Unmeasured bool `json:"-"`
 
-	// gapAt is when that was last so, or when this agent started. It is zero once the measurement is up to date again.
+	// gapAt is when the fault was last unmeasured, or when this agent started. It is zero once the measurement is up to date again.
 	gapAt time.Time
 
 	// partialAt is when one of the paths in TooBad was last not measured. The model of the writes then judges too few paths.
@@ -45,7 +46,7 @@ type LastSeen struct {
 // Outdated reports whether the fault is not measured, or has not been measured again for long enough to know its state.
 func (l *LastSeen) Outdated() bool { return !l.gapAt.IsZero() }
 
-// readLastSeen gets the State of the last Step.
+// readLastSeen continues the last measurements of prev, the State of the last Step, and adds those of new incidents.
 func readLastSeen(f *Facts, prev *State) (all []LastSeen) {
 	if len(f.Nodes) == 0 { // corosync.conf has not been read yet.
 		return prev.LastSeen
@@ -87,7 +88,8 @@ func (l *LastSeen) isOf(i *checker.Incident) bool { return l.Cause == i.Cause &&
 
 // update takes the present measurement from the incident of the fault.
 func (l *LastSeen) update(f *Facts, i *checker.Incident, tooBad []incident.Path) {
-	// A path to a node that has just been fenced leaves that list a moment before the silence of its agent is noticed.
+	// Keep TooBad for a moment: a path to a node that has just been fenced leaves that list before the silence of its agent is
+	// noticed.
 	if own := i.Among(tooBad); len(own) > 0 {
 		l.TooBad, l.tooBadAt = own, f.Now
 	} else if !f.Within(l.tooBadAt, EvidenceFor) {
@@ -179,7 +181,7 @@ func (f *Facts) measures(p incident.Path) bool { return f.hearsAgent(p.A) && f.h
 func (f *Facts) hearsAgent(node uint32) bool {
 	p := f.Peer(node)
 
-	return p == nil || p.Heard && !p.Leaving() && (!p.Out || p.Gap < BulletinLag)
+	return p == nil || (p.Heard && !p.Leaving() && (!p.Out || p.Gap < BulletinLag))
 }
 
 // WithoutAgent returns the ends of some paths whose agents do not answer, in ascending order.

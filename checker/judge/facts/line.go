@@ -43,7 +43,8 @@ func (f *Facts) OnLine(p incident.Path) bool {
 	return line.Judged() && (line.Has(p) || line.Counts[p].Lost >= period.FewLost)
 }
 
-// LineExplains reports whether a symptom is no worse than the persistent fault, whose forecast already includes its cost.
+// LineExplains reports whether a symptom is no worse than the persistent fault. The forecast of that fault already accounts for such
+// a symptom, so it must not count again.
 func (f *Facts) LineExplains(s incident.Symptom) bool {
 	if !f.OnLine(s.Path) {
 		return false
@@ -53,7 +54,7 @@ func (f *Facts) LineExplains(s incident.Symptom) bool {
 	case incident.Loss:
 		return policy.RoundTrips(s.Loss) <= maxLoss(line)
 	case incident.Delay:
-		return !f.hasQueue(s.Path.Link) && (line.Interruptions.LongestDelay > 0 || s.Loss > 0 && policy.RoundTrips(s.Loss) <= maxLoss(line))
+		return !f.hasQueue(s.Path.Link) && (line.Interruptions.LongestDelay > 0 || (s.Loss > 0 && policy.RoundTrips(s.Loss) <= maxLoss(line)))
 	case incident.Knet:
 		return f.flapping(s.Path)
 	}
@@ -61,7 +62,7 @@ func (f *Facts) LineExplains(s incident.Symptom) bool {
 	return false
 }
 
-// maxLoss returns how much a line may lose in ten seconds. Chance makes that far more than its mean.
+// maxLoss returns the highest packet loss in ten seconds that a persistent fault explains. By chance that can be far above its mean.
 func maxLoss(line *incident.PersistentFault) policy.RoundTrips {
 	worst := policy.Packets(max(line.Loss.Ratio(), line.Peaks.InTenSeconds)).RoundTrips()
 	inGaps := policy.RoundTrips(line.Interruptions.LongestGap.Duration().Seconds() / 10)

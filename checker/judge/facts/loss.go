@@ -9,22 +9,22 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// PathLoss is the loss of a path in its present period. It is zero unless that is lossy.
+// PathLoss is the packet loss of a path in its present period. It is zero unless that period is lossy.
 type PathLoss struct {
-	// Count is the figure of its line.
+	// Count covers all paths that share this packet loss.
 	period.Count
 
-	// These are the shares of the round trips that are lost. If the period is younger, the rest of that time counts as sound.
+	// These are the shares of the round trips that were lost. If the period is shorter than the window, the rest counts as healthy.
 	InTenSeconds, InMinute policy.RoundTrips
 }
 
-// Heavy reports whether the loss is an episode on any link.
+// Heavy reports whether the packet loss is high enough to count on any link.
 func (l PathLoss) Heavy() bool { return l.InTenSeconds >= policy.LossInTenSeconds }
 
-// Matters reports whether it is one on the only link.
+// Matters reports whether the packet loss is high enough to count on the only link.
 func (l PathLoss) Matters() bool { return l.Heavy() || l.InMinute >= policy.LossInMinute }
 
-// Shows reports whether it is worth a finding.
+// Shows reports whether the packet loss is worth a finding.
 func (l PathLoss) Shows() bool {
 	const some policy.RoundTrips = 0.001
 
@@ -47,7 +47,8 @@ func readLines(account *period.Account) (lines []period.Line, byPath map[period.
 	return account.Lines, byPath
 }
 
-// LossOf returns the loss of any path. One that has gone down keeps it for a minute, because it may only lose even more.
+// LossOf returns the packet loss of any path. A path that has gone down keeps its loss for a minute, because the downtime may be
+// only heavier loss.
 func (f *Facts) LossOf(p incident.Path) PathLoss {
 	course := f.In.Periods.Course(period.Path(p))
 	if !course.Present.Condition.Is(period.Lossy) || course.DownFor() >= time.Minute {

@@ -10,10 +10,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// A node tells its peers about its cabling, so that all of them give the same answers.
+// Each node reports its cabling in its bulletins, so that all nodes make the same predictions.
 
-// cablingKeptFor is how long the cabling of a silent node counts. Its last word often explains the silence.
-// A faulty port counts until its node reports the repair.
+// cablingKeptFor is how long the cabling of a silent node counts, because its last report often explains the silence. A faulty port
+// counts until its node reports the repair.
 const cablingKeptFor = 10 * time.Minute
 
 // readMachines returns the nodes whose cabling is known, by id.

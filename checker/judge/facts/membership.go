@@ -47,7 +47,7 @@ func (p *Peer) followMembership(f *Facts) {
 		m.JoinedAt = f.Now
 	}
 
-	// The log can tell of the loss a moment after the node has gone.
+	// The log may report the loss a moment after the node has left the membership.
 	left := p.followDeparture(f)
 	m.unnoticed = p.Member == checker.No && (m.unnoticed || p.lostByOthers(f) || p.lostOutside(f))
 	if m.unnoticed {
@@ -73,7 +73,7 @@ func (p *Peer) followOutside(f *Facts) {
 		m.StoppedAt = f.Now
 	}
 
-	m.ranOn = p.Member == checker.Yes || m.ranOn && runs && !f.Daemon.NotRunning()
+	m.ranOn = p.Member == checker.Yes || (m.ranOn && runs && !f.Daemon.NotRunning())
 
 	// The last bulletin of a node that shuts down may say that its Corosync runs.
 	if p.Member == checker.No && runs && !p.Leaving() {
@@ -83,8 +83,8 @@ func (p *Peer) followOutside(f *Facts) {
 	}
 }
 
-// followSilence records whether the peer was a member when it became silent. A stored membership stands in only until
-// Corosync tells better: when a node boots, its agent starts first, and the peers may still be off.
+// followSilence records whether the peer was a member when it became silent. A stored membership counts only until Corosync answers:
+// when a node boots, its agent starts first, and the peers may still be off.
 func (p *Peer) followSilence(f *Facts) {
 	m := p.State
 	if p.Out && !m.Out {
@@ -135,8 +135,8 @@ func (p *Peer) followDeparture(f *Facts) departure {
 	return m.inferred
 }
 
-// lostByOthers reports whether a peer has just left, and its notice has not reached another member. That one had no path
-// to it, or pages its Corosync. All members must tell the same of one departure.
+// lostByOthers reports whether a peer has just left, and another member saw that as a failure: that member had no path to the peer,
+// or has paged about the peer's Corosync. This node then counts the departure as a failure too, so that all members report the same.
 func (p *Peer) lostByOthers(f *Facts) bool {
 	left := p.State.LeftAt
 	if !p.State.SeenMember || !f.Within(left, EvidenceFor) { // A stored membership may be from before a shutdown.
@@ -159,11 +159,11 @@ func (p *Peer) lostByOthers(f *Facts) bool {
 	// A node without an agent is silent everywhere.
 	answersHere := p.Heard && !p.Out
 
-	return answersHere && slices.ContainsFunc(f.Views, hadNoPath) || slices.ContainsFunc(PeerIncidents(f), pagesIt)
+	return (answersHere && slices.ContainsFunc(f.Views, hadNoPath)) || slices.ContainsFunc(PeerIncidents(f), pagesIt)
 }
 
 // lostOutside reports whether a peer has fallen silent without notice while its Corosync ran outside this ring. If the local
-// Corosync started during a fault, the peer was never its member, so it logs no loss.
+// Corosync started during a fault, the peer was never its member, so the log shows no loss.
 func (p *Peer) lostOutside(f *Facts) bool {
 	ran := p.View != nil && p.View.Corosync && !p.View.Leaving && p.View.At.After(f.Daemon.RunningAt)
 	neverMember := !p.State.SeenMember || p.State.LeftAt.Before(f.Daemon.Restarted)
@@ -213,7 +213,7 @@ func (p *Peer) seemsLost(f *Facts) bool {
 func (p *Peer) InRing() bool { return p.State.Member != checker.No }
 
 // IsLoss reports whether this Step has to count the loss of the peer: it has just happened, or it did before the agent started.
-func (p *Peer) IsLoss() bool { return p.JustLost || p.LostEarlier && p.Lost() }
+func (p *Peer) IsLoss() bool { return p.JustLost || (p.LostEarlier && p.Lost()) }
 
 // NeverSeen reports whether a peer is silent, and has not been a member since this node started.
 func NeverSeen(_ *Facts, p *Peer) bool {

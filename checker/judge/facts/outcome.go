@@ -12,8 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// readOutcome judges who has quorum, and who will have it if the present faults last. The Outcome is nil if the
-// membership is not in question. It also returns the members that cannot reach each other.
+// readOutcome determines which nodes have quorum, and which will have it if the present faults last. The Outcome is nil if the
+// membership is not in question. It also returns the pairs of members that cannot reach each other.
 func readOutcome(f *Facts) (*checker.Outcome, []Pair) {
 	if !f.Clustered || f.In.Status.Daemon == corosync.DaemonStopped {
 		return nil, nil
@@ -104,7 +104,8 @@ func splitSince(f *Facts, d Division) time.Time {
 func partitions(f *Facts, d Division) []checker.Partition {
 	certain := divisionCertain(f, d)
 
-	// While such a ring forms, Corosync shows the quorum of the last one, which some members may have left.
+	// While a ring with partial connectivity forms, Corosync still shows the quorum of the last ring, which some members may have
+	// left.
 	stale := d.mixed && f.Ring.Forming && f.Daemon.Quorate()
 
 	var near []checker.Partition
@@ -115,6 +116,7 @@ func partitions(f *Facts, d Division) []checker.Partition {
 		near[0].Basis = checker.BasisUnknown
 		near[0].Reason = "the ring cannot agree on its members"
 	case !d.leaving && f.Daemon.Decided(d.Here) && !stale && !losingVote(f):
+		// Corosync has decided, so report its result instead of a prediction.
 		near = LocalPartitions(f, d)
 		if contradicted(f, near[0]) {
 			near = []checker.Partition{predictedHere(f, d, false)}
@@ -156,8 +158,8 @@ func mayRegroup(f *Facts, d Division, leaving Side) bool {
 	return len(nodes) > len(leaving.Nodes) && f.Voting.Outcome(VotingHistory(f, d), nodes, f.Voting.Device != nil).Quorate
 }
 
-// contradicted reports whether this node has quorum, and another node of its partition says that it has none, or has just
-// joined and is not heard. Each node decides by itself, and while packets are lost that can take seconds.
+// contradicted reports whether this node has quorum, while another node of its partition reports none, or has just joined and is not
+// heard yet. Each node decides by itself, and with packet loss that can take seconds. The quorum is then not an observed fact yet.
 func contradicted(f *Facts, here checker.Partition) bool {
 	denies := func(n checker.NodeRef) bool {
 		switch p := f.Peer(n.ID); {
@@ -302,12 +304,12 @@ func onlyHereLost(f *Facts, node uint32) bool {
 	return f.Device.Node(f.Local.ID).Lost() && !f.Device.Node(node).Lost()
 }
 
-// mayDiffer reports whether a member can have another result than this node: just one of the two has lost the device, and the
-// member has spoken since the ring got these members. Any other difference is that of a bulletin from before the vote came or went.
+// mayDiffer reports whether a member can really have another quorum result than this node: exactly one of the two has lost the
+// QDevice, and the member's bulletin is from the present ring. Any other difference comes from an outdated bulletin.
 func mayDiffer(f *Facts, node uint32) bool {
 	p := f.Peer(node)
 
-	if p == nil || !f.Current(p.View) || f.Ring.Young && p.View.RingSeq != f.In.Status.RingID.Seq {
+	if p == nil || !f.Current(p.View) || (f.Ring.Young && p.View.RingSeq != f.In.Status.RingID.Seq) {
 		return false
 	}
 
@@ -357,13 +359,13 @@ func farPartition(f *Facts, d Division, s Side, near []checker.Partition) checke
 
 // hearsNobody reports whether this node is alone on its side, and gets no packets from any other agent.
 func hearsNobody(f *Facts, d Division) bool {
-	heard := func(p *Peer) bool { return p.Heard && !p.Out || p.Direction() == checker.DirectionForward }
+	heard := func(p *Peer) bool { return (p.Heard && !p.Out) || p.Direction() == checker.DirectionForward }
 
 	return len(d.Here) == 1 && !slices.ContainsFunc(f.Peers, heard)
 }
 
-// speaksFor returns a bulletin that shows the quorum of a far side: a new one, from a ring of exactly its nodes. There
-// can be one if only one direction or only some pairs are cut.
+// speaksFor returns a bulletin that shows the quorum of a far side, or nil. The bulletin must be recent, and from a ring of exactly
+// the nodes of that side. Such a bulletin can arrive if only one direction or only some pairs are cut.
 func speaksFor(f *Facts, s Side, h votequorum.History) *checker.PeerView {
 	var views []*checker.PeerView
 	for _, v := range f.Views {
@@ -382,7 +384,7 @@ func speaksFor(f *Facts, s Side, h votequorum.History) *checker.PeerView {
 		return nil
 	}
 
-	// A ring counts the vote of a node that has gone for some seconds more.
+	// A ring keeps counting the vote of a failed node for some seconds, so this quorum may be about to end.
 	loses := func(v *checker.PeerView) bool {
 		return slices.ContainsFunc(s.Nodes, func(node uint32) bool { return missesLong(v, node) })
 	}

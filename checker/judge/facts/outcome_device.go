@@ -10,8 +10,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file predicts where the vote of the quorum device goes. A side that does not reach the server knows that it gets
-// none. A side that reaches it cannot tell whether the other side does.
+// This file predicts which side gets the vote of the QDevice. A side that cannot reach the server knows that it gets no vote. A side
+// that reaches the server cannot tell whether the other side does too.
 
 // deviceAnswerLasts is how long an answer of the server shows that this node reaches it. It is probed once a second,
 // and a cut is declared only after several probes.

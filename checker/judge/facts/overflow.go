@@ -6,8 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// A small buffer drops packets long before they wait for fullFrom. This file finds such queues. A longer route that loses
-// packets looks the same, so the wait counts only if a port has measured it, or while a task loads the network.
+// A small buffer drops packets long before it adds enough latency to count as congestion. This file detects such buffers. A longer
+// route with packet loss looks the same, so the latency counts only if it was measured at a port, or while a task loads the network.
 
 // overflowState is the history of the wait on one path, while this node's port or task explains it.
 type overflowState struct {
@@ -33,11 +33,12 @@ func (p *Path) followOverflow(f *Facts, wait time.Duration) {
 	}
 
 	atPort := p.State.port.follow(f.Now, p.Obs.Summary.PortWait)
-	if explained := atPort || wait >= MinQueueWait && runsTask(f); !explained || !p.Measured() {
+	if explained := atPort || (wait >= MinQueueWait && runsTask(f)); !explained || !p.Measured() {
 		return
 	}
 
-	if m.waitedAt.IsZero() && !f.Within(p.State.fullAt, 10*time.Minute) { // The drops of the last queue must not count as usual.
+	if m.waitedAt.IsZero() && !f.Within(p.State.fullAt, 10*time.Minute) {
+		// Keep the old start after recent congestion, so that its drops do not count as the normal packet loss of the path.
 		m.since = f.Now
 	}
 	m.waitedAt, m.longest = f.Now, max(m.longest, min(wait, p.Obs.Summary.RTT.Smoothed))
@@ -45,7 +46,7 @@ func (p *Path) followOverflow(f *Facts, wait time.Duration) {
 	goesOn := p.overflows(f) && f.Within(p.Course.LastLost, showsFor)
 	standing := atPort || QueueWait(p) > 0
 
-	if goesOn || p.fullBeforeStart(f) || standing && p.losesMoreThanBefore(f) {
+	if goesOn || p.fullBeforeStart(f) || (standing && p.losesMoreThanBefore(f)) {
 		m.droppedAt = f.Now
 	}
 }
@@ -90,8 +91,9 @@ func (p *Path) fullFrom(f *Facts, wait time.Duration) time.Duration {
 	return FullQueueWait(f)
 }
 
-// overflowsAt returns the wait of a small buffer that overflows on the link of a path, or 0. Chance decides which path drops
-// packets first, so all follow that one. Nodes with traffic of their own do not follow each other, because that would never end.
+// overflowsAt returns the latency of a small buffer that overflows on the link of a path, or 0. Chance decides which path drops
+// packets first, so all paths use that figure. Nodes with traffic of their own do not adopt each other's figure, because they would
+// keep the fault alive forever.
 func (p *Path) overflowsAt(f *Facts) (wait time.Duration) {
 	if !p.State.overflow.waitedAt.IsZero() {
 		for _, o := range f.Paths {
@@ -121,7 +123,7 @@ func (p *Path) overflowsAt(f *Facts) (wait time.Duration) {
 func (p *Path) losesMoreThanBefore(f *Facts) bool {
 	const filledWithin = 3 * time.Second
 
-	if p.Loss.Lost == 0 || len(f.In.Cluster.Links) > 1 && p.Loss.InTenSeconds < 2*policy.LossInTenSeconds {
+	if p.Loss.Lost == 0 || (len(f.In.Cluster.Links) > 1 && p.Loss.InTenSeconds < 2*policy.LossInTenSeconds) {
 		return false
 	}
 

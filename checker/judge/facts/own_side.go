@@ -11,8 +11,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file follows what becomes of this node's side. That belongs to no single incident: with two faults, the repair of
-// one can give the side its quorum back while the other still divides the cluster.
+// This file follows the quorum result of this node's side. That result belongs to no single incident: with two faults, the repair of
+// one can restore quorum while the other still partitions the cluster.
 
 const (
 	// settledAfter is how long a ring that formed again and again must keep its token until it has a new result.
@@ -21,8 +21,8 @@ const (
 	// MergeWithin is how long two rings may take to become one once they reach each other.
 	MergeWithin = 30 * time.Second
 
-	// toldWithin is how long a member may take to tell that its quorum has changed.
-	toldWithin = 1200 * time.Millisecond
+	// reportedWithin is how long a member may take to report that its quorum has changed.
+	reportedWithin = 1200 * time.Millisecond
 
 	// ResultOutside is the result of a node whose Corosync does not run. No outage.Result has it.
 	ResultOutside outage.QuorumResult = "outside"
@@ -36,10 +36,10 @@ type sideState struct {
 	// NewsAt is when the result last changed, or the side lost a node. It is zero until the agent has seen that.
 	NewsAt time.Time
 
-	// NewsTo are the nodes for which that was news, too: those that were on this side before and after.
+	// NewsTo are the nodes that had the same change: those that were on this side before and after.
 	NewsTo []uint32
 
-	// mixed says that some nodes still reached the other side when this one got its result. The message then states none.
+	// mixed says that some nodes still reached the other side when this side got its result. The notification then states no result.
 	mixed bool
 
 	// differ is since when the members of the settled ring seem to have different results, or zero.
@@ -50,13 +50,15 @@ type sideState struct {
 func readOwnSide(f *Facts, prev sideState) sideState {
 	result, side := settledResult(f)
 
-	restless := prev.Result == outage.ResultUnsettled && result != outage.ResultForced &&
-		(result == prev.Result || f.Ago(f.Daemon.LostAt) < settledAfter && f.Split != nil && !cleanCut(f))
+	// A ring that keeps re-forming has a new result every few seconds. Keep "unsettled" until it is stable.
+	unstable := prev.Result == outage.ResultUnsettled && result != outage.ResultForced &&
+		(result == prev.Result || (f.Ago(f.Daemon.LostAt) < settledAfter && f.Split != nil && !cleanCut(f)))
 
-	// A node that has just started is alone, and a repair brings nodes back one by one.
+	// A node that has just started is alone, and a repair brings nodes back one by one. Wait until the rings have merged, or each
+	// intermediate result would be reported.
 	started := result == outage.ResultStopped && (prev.Result == ResultOutside || prev.Side == nil)
 	regained := result == outage.ResultRuns && prev.Result == outage.ResultStopped
-	if result == "" || restless || (started || regained) && merging(f) || votesReturn(f) {
+	if result == "" || unstable || ((started || regained) && merging(f)) || votesReturn(f) {
 		prev.differ = time.Time{}
 		return prev
 	}
@@ -64,19 +66,20 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 	// The members may all have lost or kept the vote in the same moment, and their bulletins have yet to arrive.
 	if !membersDiffer(f) {
 		prev.differ = time.Time{}
-	} else if prev.differ = cmp.Or(prev.differ, f.Now); f.Within(prev.differ, toldWithin) {
+	} else if prev.differ = cmp.Or(prev.differ, f.Now); f.Within(prev.differ, reportedWithin) {
 		return prev
 	}
 
 	next := prev
 	next.Result, next.Side = result, side
 
-	// Nodes that return without changing the result need no message: what was said of this side is still true.
+	// Nodes that return without changing the result need no notification: the last one is still true.
 	left := func(node uint32) bool { return !slices.Contains(side, node) }
 	cleared := prev.mixed && f.Split != nil && cleanCut(f)
 	if prev.Result != "" && (result != prev.Result || slices.ContainsFunc(prev.Side, left) || cleared) {
 		next.NewsAt, next.NewsTo = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
-		if membersDiffer(f) { // Each notices the loss of the QDevice at its own heartbeat, and the first must speak.
+		if membersDiffer(f) {
+			// Each node notices the loss of the QDevice at its own heartbeat. The first must not wait for the others to notify.
 			next.NewsTo = slices.DeleteFunc(next.NewsTo, func(node uint32) bool { return hasOtherQuorum(f, node) })
 		}
 		next.mixed = f.Split != nil && !f.Split.Transitive

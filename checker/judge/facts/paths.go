@@ -192,6 +192,7 @@ func (p *Path) findDowntime(f *Facts) {
 
 	switch {
 	case !m.ErrSince.IsZero():
+		// This node cannot even send on the path.
 		p.setOut(m.ErrSince, checker.DirectionUnknown)
 		if p.Heard && delivers(s.Backward, p.Interval) {
 			p.Direction = checker.DirectionForward
@@ -201,6 +202,7 @@ func (p *Path) findDowntime(f *Facts) {
 		}
 
 	case !p.Obs.Blind && !s.Downtime.HostPaused && p.byChance:
+		// The packet loss of the path explains the missing answers: see stutter.go.
 
 	case wasOut && p.stillOut(f):
 		p.setOut(m.OutSince, checker.DirectionUnknown)
@@ -209,6 +211,7 @@ func (p *Path) findDowntime(f *Facts) {
 		}
 
 	case p.Obs.Blind, overdue && s.Downtime.HostPaused:
+		// This host has stalled or cannot probe, so the missing answers say nothing about the path.
 		p.HostStalled = true
 		m.stalledSince = cmp.Or(m.stalledSince, s.Downtime.Since, f.Now)
 
@@ -254,8 +257,8 @@ func (p *Path) stillOut(f *Facts) bool {
 	return s.Unanswered > 0 || tooFew || tooShort
 }
 
-// steadyDirection keeps the direction of a downtime unknown until it has been the same for a few intervals: when an
-// downtime ends, packets of the peer arrive a moment before its answers do.
+// steadyDirection reports a one-way downtime only after its direction has been stable for a few intervals. When any downtime ends,
+// the peer's probes arrive a moment before its answers, which looks one-way.
 func (p *Path) steadyDirection(f *Facts) {
 	m := p.State
 	if p.Obs.Err != "" {

@@ -19,7 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// StandingState holds the costs of the next failures, with all that they were computed from.
+// StandingState caches the predicted impact of each further failure, together with the inputs of that prediction.
 type StandingState struct {
 	nodes    []topology.Node
 	links    []topology.Link
@@ -47,7 +47,7 @@ type StandingState struct {
 	managed managedState
 }
 
-// readPresent collects the present state, and computes the costs of failures again if it has changed. open are the
+// readPresent collects the present state, and predicts the impact of further failures again if that state has changed. open are the
 // incidents of the last Step.
 func readPresent(f *Facts, prev *StandingState, open []checker.Incident) StandingState {
 	if !f.Clustered {
@@ -84,6 +84,7 @@ func readPresent(f *Facts, prev *StandingState, open []checker.Incident) Standin
 
 	switch {
 	case splitting, f.Ring.Forming, !f.Daemon.Quorum.Quorate:
+		// A prediction needs a stable membership with quorum.
 	case computed && m.OneLinkAccepted == prev.OneLinkAccepted && m.sameInputs(prev):
 		m.Present = prev.Present
 		m.Prospect = prev.Prospect

@@ -68,7 +68,7 @@ func deviceTrips(f *Facts) map[string]time.Duration {
 		n := &f.Nodes[i]
 		trip := f.Device.Node(n.ID).RTT.Duration()
 
-		if shortest := trips[n.Site]; n.Site != "" && (shortest == 0 || trip != 0 && trip < shortest) {
+		if shortest := trips[n.Site]; n.Site != "" && (shortest == 0 || (trip != 0 && trip < shortest)) {
 			trips[n.Site] = trip
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// A prospectStatus is what the costs of the next failures alone say.
+// prospectStatus is the cluster status that follows from the predicted failures alone.
 type prospectStatus struct {
 	State checker.Safety
 	Code  checker.ReasonCode
@@ -60,7 +60,8 @@ func statusOfProspect(p *whatif.Prospect, oneLinkAccepted, guestsSurvive bool) p
 		return status(checker.AtRisk, checker.ReasonCeph, strings.Join(p.Faults, ", and "), p.Unchanged.Text)
 	}
 
-	// A worse cost needs a fault, so Faults is not empty. The best example is a failure that used to be harmless.
+	// A failure can only have become worse through a fault, so Faults is not empty. The best example is a failure that used to be
+	// harmless.
 	newlyHarmful := func(f checker.NextFailure) bool { return f.Worse && f.Healthy.Harmless() }
 	if detail := ifFirst(newlyHarmful, func(f checker.NextFailure) bool { return f.Worse }); detail != "" {
 		return status(checker.AtRisk, checker.ReasonNextFailure, firstFaults(p.Faults), detail)

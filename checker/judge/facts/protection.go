@@ -12,14 +12,15 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// Planned work disarms HA, puts nodes into maintenance and stops agents, and the emergency step changes timers. A later step
-// has to undo that. This file measures for how long that step has been missing. Only the time that this agent has watched counts, so a cluster that was off does not start with an alert.
+// Planned work disarms HA, puts nodes into maintenance and stops agents, and an emergency may need other timers. Somebody has to
+// undo each of these afterwards. This file measures how long that has been left undone. Only time that this agent has observed
+// counts, so a cluster that was switched off does not start with an alert.
 
-// protection is what one Step passes to the next about that. It is stored, so that a restart does not begin the waits anew.
+// protection is the state of these measurements. It is stored, so that a restart does not reset them.
 type protection struct {
 	Disarmed Lapse `json:",omitzero"`
 
-	// Relief lasts while some node has the timers of the emergency step. The time in which they are needed does not count.
+	// Relief lasts while some node has the emergency timers. The time in which they are needed does not count.
 	Relief Lapse `json:",omitzero"`
 
 	// Maintenance has the nodes in Proxmox VE's maintenance mode.
@@ -67,7 +68,7 @@ type peerAgent struct {
 	Excused bool `json:",omitempty"`
 }
 
-// readProtection continues the lapses. One stays as it is while nothing shows whether it goes on.
+// readProtection continues the lapses. A lapse stays unchanged while nothing shows whether it continues.
 func readProtection(f *Facts, prev protection) protection {
 	if !f.Clustered || f.Standalone {
 		return protection{}
@@ -153,7 +154,7 @@ func InMaintenance(f *Facts, counts func(Lapse) bool) (nodes []uint32, longest L
 	return nodes, longest
 }
 
-// UnderMaintenance reports whether somebody works on a node: its maintenance is young, or has been acknowledged.
+// UnderMaintenance reports whether somebody is working on a node: its maintenance is recent, or has been acknowledged.
 func UnderMaintenance(f *Facts, node uint32) bool {
 	l := f.Protection.maintenanceOf(node)
 

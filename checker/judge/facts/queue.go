@@ -12,7 +12,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file finds standing queues: paths on which every packet is late. Jitter and stalls let some pass in time.
+// This file detects congestion, which the code calls a full queue: every packet on a path is late. With jitter or stalls, some
+// packets still arrive in time.
 
 // queueState is the history of the queue on one path.
 type queueState struct {
@@ -77,7 +78,7 @@ func (p *Path) readQueue(f *Facts) {
 	portDrops := s.PortWait >= limit && p.State.overflow.droppedAt.Equal(f.Now) // It has been busy for long enough.
 
 	switch lasted := f.Ago(m.since); {
-	case !m.full && (lasted >= fillsIn && confirmed || portDrops):
+	case !m.full && ((lasted >= fillsIn && confirmed) || portDrops):
 		m.full, m.since, m.filled = true, time.Time{}, f.Now
 	case m.full && lasted >= p.drainsAfter(f), !m.full && !late:
 		*m = queueState{}
@@ -88,6 +89,7 @@ func (p *Path) readQueue(f *Facts) {
 		p.State.fullAt, p.State.passingAt = f.Now, time.Time{}
 
 		if !m.fault && (p.fullBeforeStart(f) || p.fullBeforeCut(f) || !p.mayPass(f)) {
+			// Congestion that was already a fault before a restart or a downtime needs no second grace period.
 			m.fault = true
 			p.noteRefill(f)
 		}
@@ -122,7 +124,8 @@ func (p *Path) fullBeforeCut(f *Facts) bool {
 	return f.Within(p.State.cutWhileFullAt, policy.QueueStands)
 }
 
-// mayPass reports whether the full queue of a path is no fault yet.
+// mayPass reports whether the congestion of a path is still in its grace period, because it is recent and harmless, and no known
+// task causes it. Most transfers end by themselves.
 func (p *Path) mayPass(f *Facts) bool {
 	hasTask := func(q mesh.Queue) bool { return q.Task != "" }
 	explained := p.Queue.Task != "" || slices.ContainsFunc(f.Views, func(v *checker.PeerView) bool { return slices.ContainsFunc(v.Queues, hasTask) })
@@ -157,7 +160,7 @@ func peerHasFullQueue(f *Facts, link int) bool {
 	})
 }
 
-// QueuePasses reports whether the delay of the last ten seconds is that of a queue that is no fault.
+// QueuePasses reports whether the latency of the last ten seconds comes from congestion that does not count as a fault.
 func (p *Path) QueuePasses(f *Facts) bool {
 	return f.Within(p.State.passingAt, showsFor) || p.queueFills(f)
 }
@@ -173,7 +176,7 @@ func (p *Path) queueFills(f *Facts) bool {
 	return newest >= p.Ten.RTT.Max-MinQueueWait && newest < f.Timers.TokenRetransmit
 }
 
-// QueueDrained reports whether that delay is from a queue that is empty again. Only answers show that; silence does not.
+// QueueDrained reports whether the recent latency comes from congestion that has ended. Only answers show that; silence does not.
 func (p *Path) QueueDrained(f *Facts) bool {
 	return f.Within(p.State.fullAt, showsFor) && f.Within(p.Obs.Summary.LastReply, EvidenceFor)
 }
@@ -217,8 +220,8 @@ func newestTask(pve *proxmox.Snapshot) (newest proxmox.Task, ok bool) {
 	return newest, ok
 }
 
-// QueueWait returns how long the packets of a lossy path wait in a queue, or 0. A queue drops packets only when it is
-// full, so most round trips are then near the longest. Jitter spreads them evenly, and a faulty cable leaves them as they were.
+// QueueWait returns how long the packets of a lossy path wait in a queue, or 0. A queue drops packets only when it is full, so most
+// round trips are then near the longest. Jitter spreads them evenly, and a faulty cable leaves them unchanged.
 func QueueWait(path *Path) time.Duration {
 	usual := SummaryWindow(&path.Obs.Summary, 10*time.Minute)
 	if path.Ten == nil || usual == nil {

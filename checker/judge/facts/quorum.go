@@ -46,8 +46,8 @@ func Expelled(f *Facts, p *Peer) bool {
 	return p.Member == checker.No && (p.Lost() || f.Ago(p.State.outsideSince) > wait || PagedByOthers(f, p))
 }
 
-// PagedByOthers reports whether this node cannot hear a peer, and another has present evidence of a critical fault of
-// that peer itself, such as its countdown.
+// PagedByOthers reports whether this node cannot hear a peer, while another node has present evidence of a critical fault of that
+// peer itself, such as a fencing countdown.
 func PagedByOthers(f *Facts, p *Peer) bool {
 	about := func(i incident.PeerIncident) bool {
 		present := !i.Paged.IsZero() && f.Ago(i.Paged) < MaxBulletinAge && f.Ago(i.Warned) < MaxBulletinAge
@@ -57,7 +57,7 @@ func PagedByOthers(f *Facts, p *Peer) bool {
 	return p.Out && p.Member == checker.No && slices.ContainsFunc(PeerIncidents(f), about)
 }
 
-// FirstToReset returns this node if its watchdog counts down, or else the node that resets first, or nil.
+// FirstToReset returns this node if its watchdog counts down, or else the node that will be fenced first, or nil.
 func FirstToReset(f *Facts) (first *checker.HANode) {
 	if f.HA == nil {
 		return nil
@@ -68,7 +68,7 @@ func FirstToReset(f *Facts) (first *checker.HANode) {
 		case n.Counting != checker.Yes:
 		case n.Name == f.OwnName:
 			return n
-		case first == nil || first.Reset == nil || n.Reset != nil && n.Reset.Likely < first.Reset.Likely:
+		case first == nil || first.Reset == nil || (n.Reset != nil && n.Reset.Likely < first.Reset.Likely):
 			first = n
 		}
 	}
@@ -79,8 +79,8 @@ func FirstToReset(f *Facts) (first *checker.HANode) {
 // JoinWithin is how long a Corosync that has started may take to join the others.
 const JoinWithin = 15 * time.Second
 
-// ForcedQuorum reports whether this node has quorum only because somebody has lowered the expected votes. Where
-// votequorum lowers them by itself, the agent must have seen the ring without quorum.
+// ForcedQuorum reports whether this node has quorum only because somebody has lowered the expected votes. With last_man_standing or
+// allow_downscale, votequorum lowers them by itself, so the agent must also have seen the ring without quorum.
 func ForcedQuorum(f *Facts) bool {
 	d, config := &f.Daemon, &f.Voting
 	if !d.Quorate() || d.Members == nil || !d.VotesAgree() {
@@ -93,7 +93,8 @@ func ForcedQuorum(f *Facts) bool {
 		return false
 	}
 
-	// While a node joins the cluster, corosync.conf has it before the daemon does.
+	// While a node is added to the cluster, corosync.conf lists it before the daemon does. The lower expected votes of the daemon
+	// are not forced then.
 	running := f.In.Status.Runtime.Values
 	_, hasFirst := running["nodelist.node.0.nodeid"]
 	_, hasLast := running[fmt.Sprintf("nodelist.node.%d.nodeid", len(f.Nodes)-1)]
@@ -116,7 +117,7 @@ func LacksQuorum(f *Facts) bool { return f.Daemon.Quorum.Known && !f.Daemon.Quor
 // CorosyncRuns reports whether the Corosync of a node answers: here, according to its agent, or to the knet of a third node.
 func CorosyncRuns(f *Facts, node uint32) bool {
 	if p := f.Peer(node); p != nil {
-		return f.Current(p.View) && p.View.Corosync || p.Out && ReachedFrom(f, checker.IDsOf(AllNodes(f)), node)
+		return (f.Current(p.View) && p.View.Corosync) || (p.Out && ReachedFrom(f, checker.IDsOf(AllNodes(f)), node))
 	}
 
 	return f.Daemon.Fresh

@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/mesh"
 )
 
-// Probes show a repair at once. Knet, the ring and the watchdogs each need some seconds to follow, and meanwhile look
-// just as they did in the cut. This file tells that time from the cut itself.
+// Probes show a repair at once. Knet, the ring and the watchdogs each need some seconds to follow, and meanwhile look just as they
+// did during the partition. This file recognizes those seconds, so that nobody is told to repair a network that already works.
 
 // knetReturnsWithin is how long knet may take to use a link again.
 const knetReturnsWithin = 10 * time.Second
@@ -20,7 +20,8 @@ type repairState struct {
 	// cutOff says that a peer was cut off, and that not all have answered since.
 	cutOff bool
 
-	// at is when all peers answered again. It is zero if one has been silent since, so loss is not taken for a repair.
+	// at is when all peers answered again. It is zero if a peer has been silent since, so that packet loss is not taken for a
+	// repair.
 	at time.Time
 }
 
@@ -53,7 +54,7 @@ func AwaitsRing(f *Facts) bool {
 	n := FirstToReset(f)
 	incomplete := f.Split != nil || f.Ring.Forming || LacksQuorum(f) || len(PeersWith(f, Expelled)) > 0
 
-	return incomplete || n != nil && CutExplains(n)
+	return incomplete || (n != nil && CutExplains(n))
 }
 
 // networkBack reports whether a cut has just ended, and nothing keeps the nodes from forming one ring with quorum.
@@ -122,22 +123,23 @@ func CutEnded(f *Facts, i *checker.Incident) bool {
 	return endedWithSplit || pathsAnswer(f, i.Place)
 }
 
-// LossEnded reports whether this node has paths across the place of a loss, and all of them are sound again.
+// LossEnded reports whether this node has paths across the place of an incident about packet loss, and all of them are healthy
+// again.
 func LossEnded(f *Facts, i *checker.Incident) bool {
 	if i.Cause != incident.Loss {
 		return false
 	}
 
-	sound := false
+	healthy := false
 	for _, path := range f.PeerPaths {
 		if i.Place.Concerns(f.Edge(path)) {
-			if sound = path.Status == checker.PathUp; !sound {
+			if healthy = path.Status == checker.PathUp; !healthy {
 				return false
 			}
 		}
 	}
 
-	return sound
+	return healthy
 }
 
 // LinkReturns reports whether all paths of this node on a link answer, and one has only just begun to. knet uses it a moment later.

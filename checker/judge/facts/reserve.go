@@ -15,7 +15,8 @@ import (
 // ReserveSubject is the Subject of the finding about a low reserve. It stays the same when another failure becomes the worst.
 const ReserveSubject = "guests"
 
-// Reserves returns the reserves of the next failures, the weakest first. There are none while these are unknown.
+// Reserves returns the failover capacity for each further failure, the weakest first. It is nil while those failures cannot be
+// predicted.
 func Reserves(f *Facts) []checker.Reserve {
 	if f.Standing.Prospect == nil {
 		return nil

@@ -12,10 +12,10 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// This file follows each countdown to its end: a renewal, or the reset.
+// This file follows each fencing countdown to its end: a renewal of the watchdog, or the reset of the node.
 
-// ResetState is a countdown that the entry of an outage has. It is stored, so that a node records its own reset after its
-// boot.
+// ResetState is a fencing countdown with its working state. It is stored, so that a node can record its own fencing after the
+// reboot.
 type ResetState struct {
 	outage.Reset
 	Latest   time.Time // the latest time of the reset
@@ -83,7 +83,7 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 		n := &f.fences[k]
 		id := f.NodeID(n.in.Node)
 		known := slices.ContainsFunc(all, func(r ResetState) bool {
-			// The last bulletins of a node differ a little.
+			// The predicted times in the last bulletins of a node differ a little, and must not begin a second countdown.
 			same := r.WentDown() && n.out.Reset.Likely.Sub(r.At).Abs() < proxmox.LRMRound
 			return r.Node == id && (r.Running() || same)
 		})
@@ -97,8 +97,8 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 	return append(all, reportedFences(f, incidents, all)...)
 }
 
-// reportedFences returns the fences during an open alarm of which this node learns only from the bulletins of the
-// nodes that return. It may have been down itself at that time.
+// reportedFences returns the fencing during an open alarm that this node learns of only from the bulletins of the returning nodes.
+// This node may have been down itself at that time.
 func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fences []ResetState) {
 	for _, p := range f.Peers {
 		r := ResetState{Reset: outage.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}}
@@ -108,7 +108,7 @@ func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fe
 		}
 
 		same := func(x outage.Reset) bool {
-			return x.Node == r.Node && (x.Running() || x.WentDown() && x.At.Sub(w.reset).Abs() < proxmox.WatchdogTimeout)
+			return x.Node == r.Node && (x.Running() || (x.WentDown() && x.At.Sub(w.reset).Abs() < proxmox.WatchdogTimeout))
 		}
 		recorded := slices.ContainsFunc(incidents.Open, func(i checker.Incident) bool { return slices.ContainsFunc(i.Resets, same) })
 		if recorded || slices.ContainsFunc(known, func(x ResetState) bool { return same(x.Reset) }) {
@@ -144,7 +144,7 @@ func beginReset(f *Facts, id uint32, n *nodeFence, predicted time.Time) ResetSta
 	case f.Ago(predicted) >= bulletinAge:
 		r.Foreseen = predicted
 	case id != f.Local.ID && n.out.Reset.Known():
-		// It has been counting out of sight, and its own side has announced that.
+		// The peer has been counting down out of sight, and its own side has already notified of that.
 		r.Foreseen = n.out.Reset.Earliest.Add(-proxmox.ResetLatest)
 	}
 
@@ -156,7 +156,8 @@ func beginReset(f *Facts, id uint32, n *nodeFence, predicted time.Time) ResetSta
 func countOn(f *Facts, r *ResetState, n *nodeFence) {
 	fence := &n.out
 
-	// A daemon that has been started again has no quorum for a moment.
+	// Keep the recorded cause if the new one is vague or transient. For example, a restarted daemon has no quorum for a moment,
+	// which must not replace the daemon as the cause.
 	wasOwnFault := checker.CauseWords(proxmox.FenceCause(r.Cause)).Fault != incident.Unknown
 	passing := wasOwnFault && checker.CauseWords(fence.Cause).Fault == incident.Unknown
 	passing = passing && !(f.Unrest.Explains && proxmox.FenceCause(r.Cause).WaitsForRing())
@@ -174,7 +175,8 @@ func countOn(f *Facts, r *ResetState, n *nodeFence) {
 	r.Observed = r.Observed || r.Node == f.Local.ID || fence.From == fromBulletin || RunsCutOff(f, r.Node)
 
 	if fence.Reset.Known() {
-		if r.At.Sub(fence.Reset.Latest) > proxmox.LRMRound { // much sooner than was announced
+		if r.At.Sub(fence.Reset.Latest) > proxmox.LRMRound {
+			// The node will be fenced much sooner than was announced, which is worth a new notification.
 			r.Foreseen = f.Now
 		}
 		r.At = fence.Reset.Likely
@@ -272,7 +274,7 @@ func followReset(f *Facts, r *ResetState) {
 	}
 }
 
-// Silenced reports whether a fence explains why the node is silent: it is due, or has happened and the node is not back.
+// Silenced reports whether fencing explains why the node is silent: the fencing is due, or has happened and the node is not back.
 func (r *ResetState) Silenced(now time.Time) bool {
 	if r.Running() {
 		return !r.At.IsZero() && r.At.Sub(now) < proxmox.LRMRound/2
@@ -281,8 +283,8 @@ func (r *ResetState) Silenced(now time.Time) bool {
 	return r.Fenced() && !r.Back
 }
 
-// readRebooting returns the nodes that a bad line has fenced, until they have had the time to join again. Their silence is only an
-// effect of that line, and says nothing about any link.
+// readRebooting returns the nodes that were fenced because of a degraded link, until they have had time to rejoin. Their silence is
+// only an effect of that fault, and says nothing about any link.
 func readRebooting(f *Facts, resets []ResetState, open incident.Open) (nodes []uint32) {
 	for k := range resets {
 		r := &resets[k]
@@ -317,6 +319,7 @@ func (r *ResetState) afterBoot(booted time.Time) outage.ResetState {
 func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
 	renewed := n != nil && n.out.Counting == checker.No
 	due := !r.Latest.IsZero() && f.Now.After(r.Latest)
+	// This is the node's own countdown, and the agent was not running when it expired.
 	missed := r.Node == f.Local.ID && f.Started.After(r.At.Add(-clockSlack)) && f.Started.After(r.Since)
 
 	// An agent that has just started has heard nobody yet.
@@ -333,13 +336,15 @@ func followCountdown(f *Facts, r *ResetState, n *nodeFence, w witness) {
 		r.State = outage.ResetHappened
 	case due && silent:
 		r.State = outage.ResetPresumed
-	case due && f.Ago(f.Started) < startingUp: // What the files say after a boot would move the time.
+	case due && f.Ago(f.Started) < startingUp:
+		// Just after a boot, the files describe the new boot, and would move the time of the countdown.
 	case n != nil && n.out.Counting == checker.Yes:
 		countOn(f, r, n)
 	case f.Ago(f.Started) < startingUp:
 	case renewed && (w.listens || (!w.Speaks && !n.over(f.Now))):
 		r.State = outage.ResetPrevented
-	case f.Ago(instants.Later(r.Latest, r.Since)) > bootingUp: // the node has outlived it, or nothing is known any more
+	case f.Ago(instants.Later(r.Latest, r.Since)) > bootingUp:
+		// The node has outlived the countdown, or nothing is known about it any more.
 		r.State = outage.ResetPrevented
 	}
 }
@@ -349,8 +354,8 @@ func (n *nodeFence) over(now time.Time) bool {
 	return n.out.Reset.Known() && now.After(n.out.Reset.Latest)
 }
 
-// faultBehind returns the fault of the node itself that explains a countdown, if there is one. A ring that loses its token
-// holds up every renewal, so it explains a countdown that has no known reason.
+// faultBehind returns the fault of the node itself that explains a countdown, or Unknown. A token timeout delays every renewal, so a
+// countdown without a known reason is then blamed on the ring.
 func faultBehind(f *Facts, r *outage.Reset) checker.Cause {
 	const heldUpFor = 30 * time.Second
 

@@ -59,8 +59,8 @@ func serviceOf(f *Facts, sid string) *proxmox.Service {
 	return nil
 }
 
-// inferGuests lists the guests of a node whose countdown this one has not seen: those that HA wants to run there. Whether the
-// others ran stays unknown.
+// inferGuests lists the guests of a node whose countdown this node has not seen: those that HA wants to run there. Whether other
+// guests were running stays unknown.
 func inferGuests(f *Facts, r *ResetState) {
 	s := &f.In.Proxmox
 	readable := s.Known(proxmox.PartHA) && s.Known(proxmox.PartGuests) && hasQuorum(f, r.Name)
@@ -112,8 +112,8 @@ func followGuests(f *Facts, r *ResetState) {
 	r.Awaited = len(r.awaited(f))
 }
 
-// hasReportedSince reports whether the status of a node's guests is newer than its reset. The other nodes keep its last report,
-// so the guests of a node that boots within a minute seem to run at once.
+// hasReportedSince reports whether the status of a node's guests is newer than its fencing. The other nodes keep its last report, so
+// the guests of a node that reboots within a minute would otherwise seem to run at once.
 func hasReportedSince(f *Facts, r *ResetState) bool {
 	const forgottenAfter = 80 * time.Second // A report counts for a minute, and the list is read every 10 s.
 

@@ -91,7 +91,8 @@ func (m *ringState) followID(f *Facts) {
 	if m.members != nil && slices.Equal(m.members, f.Daemon.Members) {
 		copy(repeats[1:], m.Repeats[:])
 		repeats[0] = f.Now
-	} else if len(f.Daemon.Members) > len(m.members) { // What kept a smaller ring from settling is repaired.
+	} else if len(f.Daemon.Members) > len(m.members) {
+		// Nodes have joined, so the fault that kept the smaller ring re-forming has been repaired.
 		repeats = [unsettledRings]time.Time{}
 	}
 	*m = ringState{id: id, members: f.Daemon.Members, at: f.Now, srp: m.srp, Repeats: repeats}

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
-// This file compares the round trips of each path with its own past. Package policy has the rule.
+// This file compares the latency of each path with its baseline. Package policy has the rule.
 
 // readRises updates the baselines of this node's paths. It returns the raised paths of all nodes.
 func readRises(f *Facts) (all []incident.RaisedPath) {
@@ -71,7 +71,8 @@ func (p *Path) followBaseline(f *Facts, peer *Peer) {
 	switch b := p.State.Baseline; {
 	case b == nil:
 		p.State.Baseline = new(policy.Baseline{}.Add(f.Now, sample, limit, false))
-	case p.State.Distance.reroutedAt.Equal(f.Now): // It has been told as a queue.
+	case p.State.Distance.reroutedAt.Equal(f.Now):
+		// The latency was reported as congestion, and has turned out to be a longer route. Do not report it a second time.
 		p.State.Baseline = new(b.Accepted())
 	case f.Ago(b.Sampled) >= policy.SampleEvery && !stallExplains(f, peer, trips):
 		p.State.Baseline = new(b.Add(f.Now, sample, limit, p.inUse(f, peer)))
@@ -83,13 +84,13 @@ func (p *Path) followBaseline(f *Facts, peer *Peer) {
 }
 
 // justResumed reports whether the path has been measured for less than a minute since a start of this agent or a downtime.
-// Its rise then rests on older samples, and may have been repaired meanwhile.
+// Its rise then is based on older samples, and may have been repaired meanwhile.
 func (p *Path) justResumed(f *Facts) bool {
 	return f.Within(f.Started, time.Minute) || f.Within(p.State.Recovered, time.Minute)
 }
 
-// stallExplains reports whether a host at either end has stalled for as long as the slow round trips took, while the
-// typical one was as fast as ever.
+// stallExplains reports whether a stall of a host at either end explains the slow round trips, so that they must not count as
+// latency of the path.
 func stallExplains(f *Facts, peer *Peer, trips stats.Quantiles) bool {
 	stall := f.In.Host.Pause
 	if f.Current(peer.View) {

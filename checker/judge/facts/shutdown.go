@@ -11,9 +11,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// When the whole cluster is shut down, the last nodes lose their quorum, and at its start the first ones have none.
-// This file tells that from a fault. If no node has failed, the loss of quorum may last for a while: the less this node
-// has to lose, the longer.
+// When the whole cluster is shut down, the last nodes lose quorum, and at its start the first nodes have none. This file
+// distinguishes that from a fault. If no node has failed, the loss of quorum is tolerated for a while: the less this node has to
+// lose, the longer.
 
 // How long a node may be without quorum, while the others have left cleanly or have yet to start.
 const (
@@ -32,8 +32,8 @@ type shutdownState struct {
 	// LostAt is when this node lost its quorum, or the time for planned work ran out. It is zero while it has quorum.
 	LostAt time.Time
 
-	// patience is how long the loss may last. It never shrinks, because a node without quorum starts no guest and opens
-	// no watchdog, whereas the sources that show this end in a shutdown.
+	// patience is how long the loss of quorum is tolerated. It never shrinks: a node without quorum starts no guest and opens no
+	// watchdog, but the sources that prove this stop during a shutdown.
 	patience time.Duration
 
 	// FaultAt is when the loss began to count as a fault. It is zero while planned work may explain it.
@@ -100,11 +100,11 @@ func readShutdown(f *Facts, s shutdownState, before *Danger) shutdownState {
 func (s *shutdownState) mayBePlanned(f *Facts) bool {
 	missing := slices.DeleteFunc(slices.Clone(f.Peers), (*Peer).InRing)
 
-	// Only an idle node waits for a peer of which it does not know how that has left.
+	// If it is unknown how a peer has left, only a node without guests and watchdog gives it the benefit of the doubt.
 	failed := func(p *Peer) bool {
 		unseen := p.State.Left == NotLeft && (!p.State.SeenMember || p.State.LeftAt.IsZero())
 
-		return p.State.InCut || Expelled(f, p) || unseen && s.patience < idleShutdownWithin
+		return p.State.InCut || Expelled(f, p) || (unseen && s.patience < idleShutdownWithin)
 	}
 
 	// Quorum that goes long after the last node has left goes for another reason, such as the QDevice.
@@ -124,7 +124,7 @@ func patience(f *Facts) time.Duration {
 
 	// No guest starts before the first quorum.
 	justBooted := !f.Daemon.wasQuorate && f.Within(f.Booted, FirstStart+QuorumAfterStart)
-	noGuests := justBooted || f.In.Proxmox.Known(proxmox.PartGuests) && own.Guests == 0
+	noGuests := justBooted || (f.In.Proxmox.Known(proxmox.PartGuests) && own.Guests == 0)
 
 	switch {
 	case own.Armed == checker.No && noGuests:

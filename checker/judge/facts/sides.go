@@ -42,7 +42,8 @@ func PairOf(a, b uint32) Pair { return Pair{min(a, b), max(a, b)} }
 func divide(f *Facts) Division {
 	d := Division{Here: []uint32{f.Local.ID}}
 
-	// Once the cluster is divided, the headline says who has quorum. That must not outlast the loss of one of those nodes.
+	// Once the cluster is partitioned, the headline says which nodes have quorum. A further silent peer then counts as lost sooner,
+	// so that the headline does not keep claiming quorum for it.
 	divided := slices.ContainsFunc(f.Peers, func(p *Peer) bool { return f.CutOff(p) || p.Lost() || CorosyncStopped(f, p) })
 
 	var unreached, apart []uint32
@@ -69,7 +70,8 @@ func divide(f *Facts) Division {
 		slices.Sort(apart)
 	}
 
-	// A member that the others still reach does not leave as a side. What happens then depends on the token's way.
+	// A member that other nodes still reach does not leave as a separate side. The effect then depends on whether the token must
+	// pass the dead pair.
 	if slices.ContainsFunc(unreached, func(n uint32) bool { return ReachedFrom(f, d.Here, n) }) {
 		for _, n := range unreached {
 			d.deadPairs = append(d.deadPairs, PairOf(f.Local.ID, n))

@@ -20,7 +20,7 @@ const (
 	NeverHeard
 	Silent       // It is out, for a reason that is not known yet.
 	CutOff       // It is out, and something besides the probes confirms that.
-	Muted        // Probes pass again, but knet has not taken the links up.
+	Muted        // Probes pass again, but knet does not use the links yet.
 	SilentAgent  // The node is up, but its agent does not answer.
 	StoppedAgent // Its agent announced that it was being stopped.
 	Departed     // It left the membership cleanly, or was not a member when it became silent.
@@ -32,7 +32,8 @@ func (v reachability) agentGone() bool { return v == SilentAgent || v == Stopped
 // basisMembership is the basis of a cut that has cost the peer its membership.
 const basisMembership = "it is no longer in Corosync's membership"
 
-// judge returns the reachability. Where something besides the probes shows a downtime, it corrects the times of that.
+// judge determines why the peer is silent, if it is. The order of the cases matters: the strongest evidence comes first. If
+// something besides the probes shows a downtime, judge also corrects its times.
 func (p *Peer) judge(f *Facts) reachability {
 	if !p.Out && !p.Hidden.IsZero() && p.beyondStalls(f) {
 		p.Out = true
@@ -175,7 +176,7 @@ func (p *Peer) tokenConfirms(f *Facts) bool {
 	after := f.Daemon.Evidence.Sub(p.Since)
 	confirmed := p.State.reachability == CutOff
 
-	return after > 0 && (confirmed || after < 3*f.Token && p.Gap >= f.Token/4)
+	return after > 0 && (confirmed || (after < 3*f.Token && p.Gap >= f.Token/4))
 }
 
 // othersConfirm reports whether the knet of another node has no link to the peer either, according to a bulletin that
@@ -250,7 +251,8 @@ func (p *Peer) excuse(f *Facts, path *Path) {
 	}
 }
 
-// Accuses reports whether silence on a path to the peer would be the fault of that path.
+// Accuses reports whether silence on a path to the peer would be a fault of that path, and not of a stopped agent or a departed
+// node.
 func (p *Peer) Accuses(path *Path) bool {
 	return p.Reachability != Departed && !p.knetOnly && path.Excused == NotExcused
 }

@@ -33,13 +33,13 @@ func lacksSpare(f *Facts) bool {
 		return false
 	}
 
-	// Some clusters have no spare vote at their best, such as one of two nodes. That is for lint to say.
+	// Some clusters have no spare vote even when healthy, such as two nodes without a QDevice. Package lint reports that.
 	should := slices.Sorted(slices.Values(slices.Concat(f.Daemon.Members, forgotten)))
 	return f.Voting.Spare(votequorum.History{}, should, f.Device != nil).Nodes > 0
 }
 
-// ForgottenNodes returns the nodes that are not members, and for which nobody has given a reason. A mere shutdown is
-// none, because it does not say that somebody will start the node again.
+// ForgottenNodes returns the nodes that are not members, and whose absence nobody has explained. A clean shutdown is no explanation,
+// because it does not say that somebody will start the node again.
 func ForgottenNodes(f *Facts) []uint32 {
 	var nodes []uint32
 	for _, p := range f.Peers {

@@ -21,7 +21,7 @@ func (f *Facts) isLastSpare(p incident.Path) bool {
 func workingLinks(f *Facts, present *whatif.Present, a, b uint32, except int) (count int) {
 	for _, l := range f.In.Cluster.Links {
 		hasThem := func(p whatif.Pairs) bool {
-			return p.Link == l.Number && (p.Node == a && slices.Contains(p.Peers, b) || p.Node == b && slices.Contains(p.Peers, a))
+			return p.Link == l.Number && ((p.Node == a && slices.Contains(p.Peers, b)) || (p.Node == b && slices.Contains(p.Peers, a)))
 		}
 		if l.Number != except && !slices.ContainsFunc(present.Down, hasThem) && !slices.ContainsFunc(present.Failing, hasThem) {
 			count++

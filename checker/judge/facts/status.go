@@ -48,7 +48,7 @@ func readStatuses(f *Facts, prev nodeStatuses) nodeStatuses {
 	passed := min(f.Ago(prev.seen), proxmox.StatusRound*3/2)
 	for _, n := range pve.Nodes {
 		k := slices.IndexFunc(prev.Waits, func(w statusWait) bool { return w.Node == n.Name })
-		if !CanWriteClusterFS(f, n.Name) || k < 0 && pve.Reported == nil {
+		if !CanWriteClusterFS(f, n.Name) || (k < 0 && pve.Reported == nil) {
 			continue
 		}
 

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// A path that loses packets falls silent by chance, again and again, and answers in between. None of these silences is
-// a downtime, or each would be told as a cut and taken back a second later. This file finds the paths that stutter so.
-// Their loss has a finding of its own.
+// A path with packet loss keeps falling silent by chance, and answers in between. These silences must not count as downtimes, or
+// each would be reported as a cut and withdrawn a second later. This file detects such "stuttering" paths. Their packet loss has its
+// own finding.
 
 // stutterState has the newest short silences of a path.
 type stutterState struct {

@@ -42,8 +42,8 @@ type Timing struct {
 	CutAfter time.Duration
 }
 
-// timingOf returns the effective timeouts, or Corosync's defaults if those are unknown. The long token of the emergency step
-// does not delay a cut: a link that was down a moment ago would count as a spare again.
+// timingOf returns the effective timeouts, or Corosync's defaults if those are unknown. CutAfter ignores the long token timeout of
+// the emergency timers, because a link that was down a moment ago would otherwise count as a backup link again.
 func timingOf(c *topology.Cluster, cutAfter time.Duration) Timing {
 	effective := c.Timeouts
 	if effective.Token <= 0 {

@@ -11,8 +11,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
-// After each new ring pmxcfs synchronizes, and until then every write to /etc/pve waits. So on a ring that forms again
-// and again, pmxcfs, the LRM and the manager all seem to hang, and a restart helps none of them.
+// After each new ring pmxcfs synchronizes, and until then every write to /etc/pve waits. On a ring that keeps re-forming, pmxcfs,
+// the LRM and the manager therefore all seem to hang, and a restart helps none of them. This file recognizes that situation, so that
+// the link is blamed instead.
 
 // unrest follows a ring that does not settle.
 type unrest struct {
@@ -22,7 +23,8 @@ type unrest struct {
 	// Joining says that a watchdog counts down while pmxcfs probably sends its database to a new member.
 	Joining bool
 
-	// Line is the key of the incident whose loss or delay unsettles the ring, or has led to an alarm that lasts. It may be "".
+	// Line is the key of the incident whose packet loss or latency unsettles the ring, or has caused an alarm that lasts. It may be
+	// "".
 	Line string
 
 	until time.Time // when Explains ends
@@ -31,12 +33,13 @@ type unrest struct {
 // blocksWrites reports whether a service that writes nothing may only be waiting for the cluster.
 func (u unrest) blocksWrites() bool { return u.Explains || u.Joining }
 
-// readUnrest gets the State of the last Step.
+// readUnrest determines whether the ring explains hanging services. prev is the State of the last Step.
 func readUnrest(f *Facts, prev *State) unrest {
 	u := unrest{until: prev.unrest.until, Joining: stalledByJoin(prev.HA.Resets)}
 
 	line := worstLine(f, prev.unrest.Line, prev.writes.Endangering(), prev.Incidents.Open)
-	onLastLink := len(prev.writes.Last) > 0 || f.FaultyLastLink && len(f.Relieved) > 0 // With the step's timers, writes wait without a lost token.
+	// With the emergency timers, writes can wait without any token timeout.
+	onLastLink := len(prev.writes.Last) > 0 || (f.FaultyLastLink && len(f.Relieved) > 0)
 	lostToken := f.Ring.Forming || f.Ring.Repeats[0].Equal(f.Now)
 
 	switch {
@@ -49,7 +52,7 @@ func readUnrest(f *Facts, prev *State) unrest {
 	}
 	u.Explains = f.Now.Before(u.until)
 
-	// A clean cut beside a bad line is a fault of its own.
+	// A clean partition next to a degraded link is a separate fault, and is not blamed on that link.
 	unsettles := u.Explains && (onLastLink || f.Ring.Unsettled || f.Split == nil)
 	if line != nil && (unsettles || line.Alarm.Lasts()) {
 		u.Line = line.Key
@@ -71,12 +74,12 @@ func (u unrest) withBadLink(f *Facts, open []checker.Incident) unrest {
 	return u
 }
 
-// worstLine returns the incident of a line that costs tokens, or nil. The incident with the key known, or one on the
-// paths that endanger HA, comes first, and then the oldest.
+// worstLine returns the incident of a degraded link that causes token timeouts, or nil. It prefers the incident with the key known,
+// or one on the paths that endanger HA, and then the oldest.
 func worstLine(f *Facts, known string, endangering []incident.Path, open []checker.Incident) (found *checker.Incident) {
 	for k := range open {
 		i := &open[k]
-		if i.Key == known && i.Alarm.Lasts() || i.Slow() && slices.ContainsFunc(endangering, i.Place.Concerns) {
+		if (i.Key == known && i.Alarm.Lasts()) || (i.Slow() && slices.ContainsFunc(endangering, i.Place.Concerns)) {
 			return i
 		}
 

@@ -6,8 +6,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 )
 
-// The wait on a shared line wanders: it rises and falls all day, and never ends. Near the limit of a full queue, each swing
-// would begin or end a fault. This file makes both steps slower for a queue that never becomes empty.
+// The latency of a shared link wanders: it rises and falls all day, and never returns to zero. Near the threshold for congestion,
+// each swing would begin or end a fault. This file slows both transitions for a queue that never becomes empty.
 
 const (
 	// A queue is empty below 1/emptyBelow of the wait from which it is full.

@@ -10,24 +10,26 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 )
 
-// haWrites is the answer of package writes for the present paths. It is zero unless a node is armed.
+// haWrites says on which paths writes to /etc/pve would be too slow for HA, according to package writes. It is zero unless a node is
+// armed.
 type haWrites struct {
 	links []writes.Link
 
 	// Armed are the names of the nodes that may be fenced.
 	Armed []string
 
-	// TooBad are the paths that HA would not bear alone. Last are those of them whose nodes have no better one.
+	// TooBad are the paths that are too unreliable to be the only link of HA. Last are those of them without a better alternative.
 	TooBad, Last []incident.Path
 
 	// InUse are those of TooBad that carry Corosync's traffic although their nodes have a better one.
 	InUse []incident.Path
 
-	// stalling are those of TooBad that a countdown has shown to be so, whatever the model says.
+	// stalling are the paths that a countdown has proved too unreliable, whatever the model says.
 	stalling []incident.Path
 }
 
-// readWrites needs no settled ring: on a link that is too bad there is none.
+// readWrites finds the paths that are too unreliable for HA. It does not wait for a stable ring, because on such a link there is
+// none.
 func readWrites(f *Facts, prev *haWrites) haWrites {
 	w := haWrites{stalling: readStalling(f, prev.stalling)}
 
@@ -65,11 +67,11 @@ func readWrites(f *Facts, prev *haWrites) haWrites {
 	return w
 }
 
-// Endangering returns the paths that are too bad for HA and carry Corosync's traffic, first those without a backup link.
+// Endangering returns the paths that are too unreliable for HA and carry Corosync's traffic, first those without a backup link.
 func (w *haWrites) Endangering() []incident.Path { return slices.Concat(w.Last, w.InUse) }
 
-// sharesWrites reports whether a write to /etc/pve may have to wait for a node. The answer of package writes rests on the
-// last seconds, so it still has a node that was fenced or cut off since.
+// sharesWrites reports whether a write to /etc/pve may have to wait for a node. The result of package writes is based on the last
+// seconds, so it may still include a node that has been fenced or cut off since.
 func (f *Facts) sharesWrites(node uint32) bool {
 	if p := f.Peer(node); p != nil && p.Member == checker.No && (p.Reachability == Silent || p.Reachability == CutOff) {
 		return false
@@ -82,7 +84,7 @@ func (f *Facts) sharesWrites(node uint32) bool {
 	return f.Node(node) != nil && !f.Departed(node) && !f.corosyncStoppedOn(node)
 }
 
-// Spares returns the links between the ends of a path that are neither down nor too bad.
+// Spares returns the links between the ends of a path that are neither down nor too unreliable.
 func (w *haWrites) Spares(f *Facts, p incident.Path) (links []int) {
 	for _, l := range f.In.Cluster.Links {
 		if other := incident.PathOf(p.A, p.B, l.Number); !slices.Contains(w.TooBad, other) && !f.IsDown(other) {

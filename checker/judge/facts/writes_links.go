@@ -64,7 +64,7 @@ func (f *Facts) isConnected(p incident.Path) bool {
 
 // loses reports whether a path loses at least a share of its round trips.
 func (f *Facts) loses(p incident.Path, share policy.RoundTrips) bool {
-	return f.Damage[p] == LosesMuch || f.Damage[p] == LosesSome && f.LossOf(p).InTenSeconds >= share
+	return f.Damage[p] == LosesMuch || (f.Damage[p] == LosesSome && f.LossOf(p).InTenSeconds >= share)
 }
 
 // lossInUse is the packet loss that may be holding up the writes to /etc/pve.
@@ -77,7 +77,7 @@ type lossInUse struct {
 	explainedAt time.Time
 }
 
-// readLossInUse gets the State of the last Step.
+// readLossInUse finds the lossy paths that may be delaying writes. prev is the State of the last Step.
 func readLossInUse(f *Facts, prev *State) lossInUse {
 	// After a repair, the countdowns go on until the ring has formed and each LRM has tried again.
 	const recovery = 3 * resuming
@@ -134,7 +134,7 @@ func readStalling(f *Facts, prev []incident.Path) []incident.Path {
 	return paths
 }
 
-// staysInUse reports whether Corosync's traffic stays on a path that is too bad for HA, although it has a backup link.
+// staysInUse reports whether Corosync's traffic stays on a path that is too unreliable for HA, although it has a backup link.
 // before says that it did so in the last Step.
 //
 // With the default ping timers, knet leaves a lossy link so often that large packets get through on the backup link, and only a
@@ -144,5 +144,5 @@ func (f *Facts) staysInUse(p incident.Path, before bool) bool {
 	link, _ := f.In.Cluster.Link(p.Link)
 	knetKeepsIt := link.Timers.KeepsLossyLink() || slices.Contains(f.stallingNow(), p)
 
-	return f.isPreferred(p) && (before || knetKeepsIt && f.isConnected(p))
+	return f.isPreferred(p) && (before || (knetKeepsIt && f.isConnected(p)))
 }
