@@ -88,7 +88,7 @@ func worstFirst(ofPaths, ofConditions []checker.Incident) []checker.Incident {
 	return all
 }
 
-// worstSeverity returns the severity of the worst incident, or finding that belongs to none.
+// worstSeverity returns the highest severity among the incidents, and among the findings that belong to no incident.
 func worstSeverity(r *checker.Report) checker.Severity {
 	worst := checker.OK
 	for i := range r.Incidents {

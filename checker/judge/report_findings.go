@@ -31,21 +31,22 @@ func settleFindings(
 	})
 	drafts = slices.CompactFunc(drafts, func(a, b checker.Finding) bool { return a.Code == b.Code && a.Subject == b.Subject })
 
-	tell := describe.Describer{Facts: f, Open: open}
+	desc := describe.Describer{Facts: f, Open: open}
 	settled := make([]checker.Finding, 0, len(drafts))
 	held := make(map[string]tracked, len(drafts))
 
 	for _, found := range drafts {
 		entry := checker.LookupEntry(found.Code)
 		found.Key = found.Code + ":" + found.Subject
-		if len(found.Details) > 0 && found.Headline.IsZero() { // Package lint has joined its own.
+		if len(found.Details) > 0 && found.Headline.IsZero() {
+			// Findings of package lint already have a headline, and a title that includes their details.
 			found.Headline = found.Title
 			for _, detail := range found.Details {
 				found.Title = format.Textf("%s; %s", found.Title, detail)
 			}
 		}
 		found.Runbook = entry.Runbook()
-		found.Incident = cmp.Or(found.Incident, tell.IncidentOf(&found, entry))
+		found.Incident = cmp.Or(found.Incident, desc.IncidentOf(&found, entry))
 		found.Advice = adviceFor(f, &found, entry)
 		if harmlessLoss(&found, open) {
 			found.Severity = checker.Info
@@ -76,7 +77,7 @@ func settleFindings(
 	return settled, held
 }
 
-// harmlessLoss reports whether a finding has loss that Corosync tolerates, or loss that has ended with its incident.
+// harmlessLoss reports whether a finding is about packet loss that Corosync tolerates, or that has ended with its incident.
 func harmlessLoss(found *checker.Finding, open []checker.Incident) bool {
 	tolerates := func(i checker.Incident) bool {
 		return i.Key == found.Incident && i.Tolerated && i.Severity < checker.Warning
@@ -86,8 +87,8 @@ func harmlessLoss(found *checker.Finding, open []checker.Incident) bool {
 	return found.Code == checker.CodePathLoss && (over || slices.ContainsFunc(open, tolerates))
 }
 
-// markExplained lets one finding of each incident explain its others: the worst one that is about a path or a node,
-// rather than about the consequences. The findings are sorted, worst first.
+// markExplained marks one finding of each incident as the explanation of the others: the worst finding about a path or a node, as
+// opposed to the consequences. The findings must be sorted, worst first.
 func markExplained(findings []checker.Finding) {
 	for i := range findings {
 		f := &findings[i]
@@ -102,10 +103,11 @@ func markExplained(findings []checker.Finding) {
 	}
 }
 
-// adviceFor returns the advice of a finding for calm times.
+// adviceFor returns the advice of a finding. shareStep replaces that advice while the cluster is not safe.
 func adviceFor(f *facts.Facts, found *checker.Finding, e *checker.Entry) string {
 	switch {
 	case e.Reloads && facts.ReloadHarms(f):
+		// The usual advice would reload corosync.conf, which is harmful while the emergency timers are needed.
 		return describe.KeepRelief
 	case found.Code == checker.CodeMemberMissing && facts.RunsCutOff(f, f.NodeID(found.Subject)):
 		return "repair its network: it is cut off, and may still run guests"
@@ -114,8 +116,9 @@ func adviceFor(f *facts.Facts, found *checker.Finding, e *checker.Entry) string 
 	return cmp.Or(found.Advice, e.Advice)
 }
 
-// shareStep gives the findings of a cluster that is not safe the step of their incident, or that of the cluster. The others get no
-// advice. That for calm times, such as to add a link or to remove a missing node, is then useless or harmful.
+// shareStep replaces the advice of all findings while the cluster is not safe. The usual advice, such as to add a link or to remove
+// a missing node, is useless or harmful then. A finding of an incident gets the recommended action of that incident or of the
+// cluster, and other findings get no advice.
 func shareStep(r *checker.Report) {
 	if r.Standing == nil || r.Standing.State != checker.NotSafe {
 		return

@@ -19,7 +19,7 @@ func buildMargin(f *facts.Facts) checker.Margin {
 		return gapMargin(f)
 	}
 
-	// An unreachable member counts at once, because the virtual token shows it a moment later.
+	// Count the gap to an unreachable member at once. The simulated token shows that gap only a moment later.
 	var present time.Duration
 	for _, peer := range f.Peers {
 		if peer.CutOffNow() && peer.Member != checker.No {

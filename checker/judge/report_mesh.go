@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 )
 
-// meshEvery is how often the rows of the mesh are rebuilt during an incident: peers send their bulletins twice a
-// second. In calm times it is half as often.
+// meshEvery is how often the rows of the mesh are rebuilt during an incident: peers send their bulletins twice a second. Without an
+// incident they are rebuilt half as often.
 const meshEvery = 500 * time.Millisecond
 
 // meshState has the paths in the peers' bulletins as rows. They are for display, so consecutive Reports share them.
@@ -45,7 +45,8 @@ func buildMesh(f *facts.Facts) []checker.MeshRow {
 	}
 
 	rows := make([]checker.MeshRow, 0, count)
-	for _, v := range facts.ViewsByNode(f.In.Views) { // The facts leave some flaps out.
+	// Show the bulletins as they were received. f.Views omits some link flaps.
+	for _, v := range facts.ViewsByNode(f.In.Views) {
 		from := f.Ref(v.Node)
 		for k := range v.Paths {
 			p := &v.Paths[k]

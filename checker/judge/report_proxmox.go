@@ -29,8 +29,8 @@ func buildProxmoxView(f *facts.Facts) *checker.ProxmoxView {
 	return nil
 }
 
-// foundOld reports whether a daemon's status was old when the agent first saw it, as after the agent's start. Only
-// watching it shows whether that daemon works.
+// foundOld reports whether the status of an HA daemon was already old when the agent first read it, as after a start of the agent.
+// The daemon may be dead, or its clock may be wrong. Only watching the status for a while shows which.
 func foundOld(w facts.HAWait) bool {
 	return w.Stamp != 0 && w.Lasted < facts.DoubtedAfter && w.Since.Sub(time.Unix(w.Stamp, 0)) > facts.DoubtedAfter
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 )
 
-// buildStanding returns the Standing of a Report that is otherwise complete, or nil for hosts without Corosync. Its
-// diagnosis is made anew in each Step. Only the costs of failures are kept, for as long as their inputs stay the same.
+// buildStanding returns the cluster status for a Report that is otherwise complete, or nil for a host without Corosync. The
+// diagnosis is made anew in each Step. Only the predicted impact of further failures is cached, until its inputs change.
 func buildStanding(f *facts.Facts, r *checker.Report) *checker.ClusterStatus {
 	if !f.Clustered {
 		return nil
@@ -75,7 +75,7 @@ func (s *situation) subject(d *diagnosis) (named *checker.Incident) {
 	return cmp.Or(named, s.dividing, s.departure, s.first)
 }
 
-// instruction returns the one thing to do for a diagnosis and its incident, which may be nil. It is zero if nothing is known.
+// instruction returns the recommended action for a diagnosis and its incident, which may be nil. It is zero if nothing is known.
 func (s *situation) instruction(d *diagnosis, i *checker.Incident) (in incident.Instruction) {
 	if i != nil {
 		in = i.Instruction
@@ -87,13 +87,14 @@ func (s *situation) instruction(d *diagnosis, i *checker.Incident) (in incident.
 		in = s.forPresentFault(in)
 	}
 	if in.Action == "" && (d.state == checker.NotSafe || d.state == checker.AtRisk) {
+		// An alarming state must always recommend something, even before an incident explains it.
 		in = describe.WithoutIncident(s.Facts)
 	}
 
 	return describe.Completed(s.Facts, in)
 }
 
-// forGuests returns the step while HA has yet to start guests.
+// forGuests returns the recommended action while HA has yet to restart guests. A repair comes before waiting for HA.
 func (s *situation) forGuests(asked incident.Instruction) incident.Instruction {
 	if incident.AsksForWork(asked) {
 		return asked
@@ -102,7 +103,8 @@ func (s *situation) forGuests(asked incident.Instruction) incident.Instruction {
 	return incident.Instruction{Action: incident.ActionAwaitHA}
 }
 
-// forCountdown returns what prevents the first reset. If a cut causes it, its incident knows which paths to repair.
+// forCountdown returns the action that prevents the next fencing. If a network partition causes the countdown, the incident of that
+// partition knows which paths to repair.
 func (s *situation) forCountdown(incident.Instruction) incident.Instruction {
 	ofCut := facts.CutExplains(s.counting) && !describe.BadLinkExplains(s.Facts, s.counting)
 	if ofCut && s.dividing != nil && incident.Pressing(s.dividing.Instruction) {
@@ -112,7 +114,8 @@ func (s *situation) forCountdown(incident.Instruction) incident.Instruction {
 	return describe.ResetInstruction(s.Facts, s.counting, s.report.Incidents)
 }
 
-// forMissingNodes returns what the incident that has cost members asks for. Without one, a countdown comes first.
+// forMissingNodes returns the recommended action of the incident that explains the missing members. If there is no such incident,
+// stopping a fencing countdown comes first.
 func (s *situation) forMissingNodes(asked incident.Instruction) incident.Instruction {
 	explained := cmp.Or(s.dividing, s.departure) != nil && incident.Pressing(asked)
 	if s.unsafe == checker.ReasonReset && !explained {
@@ -122,8 +125,8 @@ func (s *situation) forMissingNodes(asked incident.Instruction) incident.Instruc
 	return s.forPresentFault(asked)
 }
 
-// forPresentFault returns what an incident asks for, if its fault lasts. That a past fault needs no repair says nothing
-// about the present one, which has no incident yet.
+// forPresentFault returns the recommended action of an incident if its fault lasts. The action of a fault that has ended is dropped:
+// "nothing to repair" would be wrong for a present fault that has no incident yet.
 func (s *situation) forPresentFault(asked incident.Instruction) incident.Instruction {
 	switch {
 	case incident.Pressing(asked):

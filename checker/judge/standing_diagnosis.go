@@ -16,17 +16,18 @@ type diagnosis struct {
 	name  checker.Diagnosis
 	state checker.Safety
 
-	// ground is empty if the symptom or the next failure has it.
+	// ground is the reason code. If it is empty, the code comes from the symptom or from the predicted next failure.
 	ground checker.ReasonCode
 
-	// holds may assume that no earlier row does.
+	// holds reports whether the diagnosis applies, and may assume that no earlier row does. says returns the headline.
 	holds func(*situation) bool
 	says  func(*situation) facts.Headline
 
-	// about returns the incident that the headline is about. If it is nil, or finds none, that is the most urgent one.
+	// about returns the incident that the headline is about. If about is nil or returns nil, the most urgent incident is used.
 	about func(*situation) *checker.Incident
 
-	// step gets what that incident asks for. If it is nil, that counts while its fault lasts.
+	// step returns the recommended action, given the action of that incident. If step is nil, the incident's action is used while
+	// its fault lasts.
 	step func(*situation, incident.Instruction) incident.Instruction
 }
 
@@ -35,6 +36,7 @@ func (s *situation) diagnose() *diagnosis {
 	return &diagnoses[slices.IndexFunc(diagnoses, func(d diagnosis) bool { return d.holds(s) })]
 }
 
+// diagnoses is ordered by precedence: present dangers, then missing data, then risks, then recovery. The last row always holds.
 var diagnoses = []diagnosis{
 	{
 		name: checker.DiagnosisForced, state: checker.NotSafe,
@@ -145,11 +147,11 @@ var diagnoses = []diagnosis{
 	},
 	{
 		name: checker.DiagnosisChanging, state: checker.SafetyUnknown, ground: checker.ReasonNoCorosync,
-		holds: func(s *situation) bool { return s.joins() || s.Standing.Prospect == nil && !s.formsAsUsual() },
+		holds: func(s *situation) bool { return s.joins() || (s.Standing.Prospect == nil && !s.formsAsUsual()) },
 		says:  saying("the membership is changing"),
 	},
 
-	// From here on the ring has quorum. It is settled, or else a threat or a worsening link explains that it forms.
+	// From here on the ring has quorum. It is either stable, or re-forming because of a known fault that causes token timeouts.
 	{
 		name: checker.DiagnosisLosingQuorum, state: checker.NotSafe, ground: checker.ReasonNoQuorum,
 		holds: settled(func(s *situation) bool { return s.Standing.Status.State == checker.NotSafe }),
@@ -238,7 +240,7 @@ var diagnoses = []diagnosis{
 	},
 	{
 		name: checker.DiagnosisEased, state: checker.AtRisk, ground: checker.ReasonCalm,
-		holds: func(s *situation) bool { return s.eased != nil || s.ended != nil && s.faultRemains() },
+		holds: func(s *situation) bool { return s.eased != nil || (s.ended != nil && s.faultRemains()) },
 		says:  (*situation).easedHeadline,
 		about: func(s *situation) *checker.Incident { return cmp.Or(s.eased, s.pending) },
 		step:  asAsked,
@@ -267,6 +269,7 @@ func shows(symptom checker.ReasonCode) func(*situation) bool {
 	return func(s *situation) bool { return s.unsafe == symptom }
 }
 
+// settled restricts a row to times at which the next failures could be predicted, which needs a stable membership.
 func settled(holds func(*situation) bool) func(*situation) bool {
 	return func(s *situation) bool { return s.Standing.Prospect != nil && holds(s) }
 }

@@ -41,8 +41,8 @@ func (s *situation) noQuorumHeadline() facts.Headline {
 }
 
 func (s *situation) lostHeadline() facts.Headline {
-	if told := facts.PeersWith(s.Facts, facts.PagedByOthers); len(told) > 0 {
-		return facts.HeadlineOf("%s not in the membership, and in danger according to other nodes", facts.NamesWithVerb(told, "is", "are"))
+	if reported := facts.PeersWith(s.Facts, facts.PagedByOthers); len(reported) > 0 {
+		return facts.HeadlineOf("%s not in the membership, and in danger according to other nodes", facts.NamesWithVerb(reported, "is", "are"))
 	}
 
 	expelled := facts.PeersWith(s.Facts, facts.Expelled)
@@ -91,7 +91,8 @@ func (s *situation) safeHeadline() facts.Headline {
 	h := s.Standing.Status.Headline
 
 	atStake := !describe.HALapse(s.Facts).IsZero() || len(s.In.FailingReplications) > 0
-	if atStake || !facts.GuestsSurvive(s.Facts) { // The guests of a lost node may stay down, or lose data.
+	if atStake || !facts.GuestsSurvive(s.Facts) {
+		// The guests of a failed node may stay down or lose data, so claim only that quorum survives.
 		h.Reason = format.TextOf(facts.SurvivalText(s.Standing.Prospect, s.Standing.OneLinkAccepted, "quorum", facts.LowReserve(s.Facts)))
 	}
 	for _, text := range slices.Backward(s.lapses) {
@@ -108,7 +109,7 @@ func (s *situation) safeHeadline() facts.Headline {
 		}
 	}
 
-	// A step needs its subject, so a fault that goes on comes before what the cluster survives.
+	// A recommended action makes sense only next to its fault, so a fault that continues comes before what the cluster survives.
 	if i := cmp.Or(s.first, s.tolerated()); i != nil && (i.Tolerated || incident.Pressing(i.Instruction)) {
 		return facts.Headline{Reason: h.Reason, Short: i.Fault.Text, Detail: repairSoon(i)}.Noting(h.Reason).Noting(h.Detail)
 	}
@@ -116,7 +117,7 @@ func (s *situation) safeHeadline() facts.Headline {
 	return h
 }
 
-// repairSoon says how urgent a fault is that Corosync tolerates, or that has stopped growing. It is empty for any other.
+// repairSoon says how urgent a fault is that Corosync tolerates, or that has stopped growing. It is empty for other faults.
 func repairSoon(i *checker.Incident) format.Text {
 	switch {
 	case i.Tolerated:
@@ -128,7 +129,7 @@ func repairSoon(i *checker.Incident) format.Text {
 	return format.Text{}
 }
 
-// easedHeadline names the fault that goes on, and says why the cluster is not called safe yet.
+// easedHeadline names the fault that continues, and says why the cluster is not called safe yet.
 func (s *situation) easedHeadline() facts.Headline {
 	next := &s.Standing
 	waits := format.Textf("this state will clear if the cluster stays stable; %s", next.Status.Reason)
@@ -147,14 +148,14 @@ func (s *situation) easedHeadline() facts.Headline {
 	return facts.HeadlineOf("the worst is over").So(waits)
 }
 
-// summing returns the headline that says in clauses who runs.
+// summing joins clauses about the sides of a network partition into a headline.
 func (s *situation) summing(clauses []format.Text) facts.Headline {
 	h := facts.Headline{Reason: clauses[0], Summary: clauses}
 	for _, clause := range clauses[1:] {
 		h.Reason = format.Textf("%s; %s", h.Reason, clause)
 	}
 
-	// Once the membership has changed, the clauses or the step have the countdown.
+	// Predict fencing only before the membership changes. Afterwards the clauses or the recommended action have the countdown.
 	if o := s.Split; o != nil && !o.Happened && s.counting == nil && o.ResetCost != nil && len(o.ResetCost.Resets) > 0 {
 		h.Detail = format.Textf("if this lasts, %s", o.ResetCost.Foreseen())
 	}
@@ -196,11 +197,12 @@ func (s *situation) unsettledHeadline() facts.Headline {
 	return facts.Headline{Reason: s.Split.Quorum(s.Split.Partitions[0]).Text(), Detail: s.Split.Text}
 }
 
-// exposedHeadline says which fault makes the next failure cost more.
+// exposedHeadline names the fault that makes the next failure more harmful.
 func (s *situation) exposedHeadline() facts.Headline {
 	f, h := s.Facts, s.Standing.Status.Headline
 
-	// Until the ring drops such a member, the costs of failures see only that knet has lost its links.
+	// Corosync has stopped on a node that is still a member. Until the ring drops the node, the prediction of failures sees only
+	// that knet has lost its links, and would blame the network.
 	dying := facts.PeersWith(f, func(f *facts.Facts, p *facts.Peer) bool { return p.InRing() && facts.CorosyncStopped(f, p) })
 	if facts.CorosyncHangs(f, dying) {
 		return facts.HeadlineOf("Corosync does not answer on %s", checker.ListNodes(dying)).So(h.Detail)
@@ -209,7 +211,8 @@ func (s *situation) exposedHeadline() facts.Headline {
 		return facts.HeadlineOf("Corosync is not running on %s", checker.ListNodes(dying)).So(h.Detail)
 	}
 
-	// The costs of failures know only that a link is failing. They lack its figure, and would call a full queue, or a pause of occurrences, present loss.
+	// The prediction of failures knows only that a link is failing. It has no figure, and would report congestion, or a pause of an
+	// intermittent fault, as present packet loss. The text of the incident is more exact.
 	if open := s.report.Incidents; len(open) == 1 && len(f.Standing.Present.Down) == 0 && facts.FailsItsLink(f, &open[0]) {
 		return facts.Headline{Reason: open[0].Fault.Text, Detail: h.Detail}
 	}
@@ -262,7 +265,7 @@ func standaloneDetail(f *facts.Facts) format.Text {
 	return text
 }
 
-// remainingFaults names the faults that make no failure cost more, and what may fail in spite of them.
+// remainingFaults names the faults that make no further failure more harmful, and says which failures the cluster still survives.
 func remainingFaults(state *facts.StandingState) format.Text {
 	if len(state.Prospect.Faults) == 0 {
 		return state.Status.Reason

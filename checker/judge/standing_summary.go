@@ -13,9 +13,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// This file words who runs and who does not, for the headline of every view and the subject of every message.
+// This file says which nodes have quorum and which do not, for the headline of every view and the subject of every notification.
 
-// sidesClauses says who has lost whom in a cut, and what becomes of this side. Its incident may be nil.
+// sidesClauses says which nodes have lost contact in a network partition, and what happens to this side. The incident may be nil.
 func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	var clauses []format.Text
 	if f.Split.Decided() {
@@ -28,12 +28,14 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	switch {
 	case i != nil && i.Queue.Full():
 		first = describe.BlameQueue(f, i, first)
-	case liesInLostNode(f, i): // That says more than "down or cut off".
+	case liesInLostNode(f, i):
+		// The fault of the node is known, which says more than "down or cut off".
 		first = i.Fault.Text
 	}
 
 	clauses[0] = first
 	if fences := facts.FencesOf(f, nodesOf(farPartitions(f.Split), anyPartition)); fences != nil && f.Split.Decided() && f.Split.Partitions[0].Quorate {
+		// The other side has been fenced. Say that, instead of calling those nodes unreachable.
 		fenced := describe.FenceClauses(f, fences)
 		clauses = slices.Concat(fenced[:1], clauses[1:], fenced[1:])
 	}
@@ -47,7 +49,8 @@ func sidesClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 	return clauses
 }
 
-// withPossibleFence adds a clause if the nodes of a ring with quorum depend on a link that is too bad for HA.
+// withPossibleFence adds a warning if the nodes of a ring with quorum depend on a link that is too unreliable for HA. "Has quorum"
+// alone would read as safe.
 func withPossibleFence(f *facts.Facts, ring []checker.NodeRef, clauses []format.Text) []format.Text {
 	var ids []uint32
 	var armed []string
@@ -95,14 +98,15 @@ func isQuorate(p checker.Partition) bool     { return p.Quorate }
 func deviceDecides(p checker.Partition) bool { return p.WithDevice > 0 }
 func isObserved(p checker.Partition) bool    { return p.Basis == checker.BasisObserved }
 
-// warningClauses says who has lost whom, and what will become of this side.
+// warningClauses says which nodes have lost contact, and predicts the quorum of this side before Corosync has decided.
 func warningClauses(f *facts.Facts) []format.Text {
 	o := f.Split
 	own := o.Partitions[0]
 	here, far := facts.GroupOf(f, own.Nodes), facts.GroupOf(f, nodesOf(o.Partitions[1:], anyPartition))
 
 	contact := format.Textf("%s lost contact with %s%s", here, facts.SubjectAfter(far, f, here).Name, describe.WhichRuns(f, far))
-	if len(far.Nodes) == 1 && len(here.Nodes) > 1 || own.Quorate && !here.Single() && len(far.Nodes) < len(here.Nodes) {
+	if (len(far.Nodes) == 1 && len(here.Nodes) > 1) || (own.Quorate && !here.Single() && len(far.Nodes) < len(here.Nodes)) {
+		// The other side is the smaller one, so make it the subject of the sentence.
 		contact = describe.Absence(f, far)
 	}
 
@@ -114,7 +118,8 @@ func warningClauses(f *facts.Facts) []format.Text {
 	switch {
 	case own.Basis == checker.BasisUnknown:
 		return []format.Text{contact, format.TextOf("the QDevice will decide which side keeps quorum")}
-	case !own.Quorate && f.Danger.Has(outage.NoQuorum): // An earlier cut has cost it.
+	case !own.Quorate && f.Danger.Has(outage.NoQuorum):
+		// An earlier partition has already cost this side its quorum, so there is nothing to predict.
 		return []format.Text{contact, stoppedClause(f, here)}
 	case own.Quorate:
 		fate.Who, fate.Verb, fate.In = facts.SubjectAfter(here, f, far), checker.KeepsQuorum, nil
@@ -233,7 +238,8 @@ func stoppedClause(f *facts.Facts, here checker.NodeGroup) format.Text {
 	return stopped.And(fence)
 }
 
-// hasDeadline reports whether the instruction has a deadline for one of these nodes. The headline then has no other time.
+// hasDeadline reports whether the recommended action has a deadline for one of these nodes. The headline then omits its own time, so
+// that the reader does not get two.
 func hasDeadline(f *facts.Facts, nodes []checker.NodeRef) bool {
 	return f.HA != nil && slices.ContainsFunc(f.HA.Nodes, func(n checker.HANode) bool {
 		named := slices.ContainsFunc(nodes, func(r checker.NodeRef) bool { return r.Name == n.Name })

@@ -13,30 +13,30 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// situation is what a diagnosis rests on. Each is found by itself, and is nil or empty if it is absent.
+// situation has the inputs of a diagnosis. Each field is determined independently, and is nil or empty if it does not apply.
 type situation struct {
 	*facts.Facts
 	report *checker.Report
 
-	// unsafe is the most important symptom that a node has lost quorum, or is about to lose it or to reset.
+	// unsafe is the most important sign that a node has lost quorum, is about to lose it, or is about to be fenced.
 	unsafe checker.ReasonCode
 
-	// counting is the node that resets first, and own is this node if its watchdog counts down.
+	// counting is the node that will be fenced first, and own is the same node if it is the local one.
 	counting, own *checker.HANode
 
 	// lapses names the protection that is missing.
 	lapses []format.Text
 
-	first     *checker.Incident // the most urgent one
-	pending   *checker.Incident // the most urgent one that still asks for work
-	dividing  *checker.Incident // it tells about the present cut
-	departure *checker.Incident // it has cost members or quorum without a cut
-	threat    *checker.Incident // its place is costly or urgent, and its fault lasts or is expected back
-	worsening *checker.Incident // its round trips grow, or have yet to return to the usual
+	first     *checker.Incident // the most urgent incident
+	pending   *checker.Incident // the most urgent incident that still needs a repair
+	dividing  *checker.Incident // explains the present network partition
+	departure *checker.Incident // has cost members or quorum without a partition, as when Corosync stops
+	threat    *checker.Incident // causes token timeouts, and its fault lasts or is expected to return
+	worsening *checker.Incident // its latency is rising, or has not returned to the usual
 	unstable  *checker.Incident // the cluster has had one alarm after another
-	eased     *checker.Incident // its level has yet to fall, and its fault goes on in a milder form
-	ended     *checker.Incident // the newest whose level has yet to fall, and whose fault has ended
-	lasting   *checker.Incident // its fault goes on or is expected back, at a level that stays
+	eased     *checker.Incident // its level has yet to fall, and its fault continues in a milder form
+	ended     *checker.Incident // the newest incident whose fault has ended, and which is in its recovery period
+	lasting   *checker.Incident // its fault continues or is expected to return, at an unchanged level
 }
 
 // situationOf examines a Report that lacks only its Standing.
@@ -56,7 +56,8 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 
 	moment := incident.Moment{Now: f.Now, Divided: f.Split != nil, Resetting: s.counting != nil}
 	for _, i := range slices.Backward(moment.Order(r.Incidents)) {
-		if i.Traits().Lapse { // Their steps repair no other fault.
+		if i.Traits().Lapse {
+			// Missing protection, such as disarmed HA, is never the most urgent incident: restoring it repairs no fault.
 			continue
 		}
 		if s.first = i; incident.AsksForWork(i.Instruction) {
@@ -74,7 +75,7 @@ func situationOf(f *facts.Facts, r *checker.Report) *situation {
 	return s
 }
 
-// noteCourse notes an incident that threatens the token, or else whether its fault goes on.
+// noteCourse assigns an open incident to the fields of the situation, by its level and by whether its fault continues.
 func (s *situation) noteCourse(i *checker.Incident) {
 	v, lasts := &i.Verdict, i.Course == incident.Lasts
 	if i.Worsens() {
@@ -85,23 +86,30 @@ func (s *situation) noteCourse(i *checker.Incident) {
 	case i.Kind == policy.Unstable && lasts:
 		s.unstable = i
 	case v.ActiveLevel >= policy.Costly && (v.Kind != policy.Cut || v.Expected(s.Now) || lasts), s.stillLoses(i), describe.LossOutlastsCut(s.Facts, i):
+		// The fault causes token timeouts. A network partition that has ended counts only if it is expected to return.
 		s.threat = cmp.Or(s.threat, i)
 	case v.Level == policy.Urgent && v.ActiveLevel == policy.NoSpare && lasts:
+		// The danger is over, but a backup link is still missing.
 		s.eased = i
-	case v.Level == policy.Unusual && i.Unusual != nil: // It costs nothing.
+	case v.Level == policy.Unusual && i.Unusual != nil:
+		// The latency is unusual, but harmless.
 		s.lasting = cmp.Or(s.lasting, i)
-	case i.Traits().Lapse && lasts: // The headline has it in every state.
-	case condition && lasts, v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || lasts): // The costs of the next failures have it.
+	case i.Traits().Lapse && lasts:
+		// The headline names missing protection in every state, so it needs no field here.
+	case condition && lasts, v.ActiveLevel > policy.Unusual && (v.Expected(s.Now) || lasts):
+		// The prediction of the next failures already accounts for this fault.
 		s.lasting = cmp.Or(s.lasting, i)
 	case lasts, i.Tolerated: // A fault that Corosync only tolerates has not ended.
 		s.eased = cmp.Or(s.eased, i)
-	case s.ended == nil || s.ended.Kind == policy.Unstable || i.Kind != policy.Unstable && i.Warned.After(s.ended.Warned):
-		s.ended = i // A cluster counts as unstable for long after its last fault.
+	case s.ended == nil || s.ended.Kind == policy.Unstable || (i.Kind != policy.Unstable && i.Warned.After(s.ended.Warned)):
+		// Keep the fault that ended last. The incident of an unstable cluster stays open long after the last fault, so any other
+		// incident says better when that ended.
+		s.ended = i
 	}
 }
 
-// stillLoses reports whether a costly place goes on losing packets while no estimate of its cost is at hand. Only new timers,
-// a forecast or the end of the loss are good news.
+// stillLoses reports whether packet loss that has caused token timeouts continues while there is no forecast for it. A missing
+// forecast is not an improvement: only new timers, a better forecast or the end of the loss are.
 func (s *situation) stillLoses(i *checker.Incident) bool {
 	v := &i.Verdict
 	unjudged := !i.Line.Judged() && v.Tuned.Before(v.Recurrence.First)
@@ -109,7 +117,8 @@ func (s *situation) stillLoses(i *checker.Incident) bool {
 	return v.Level == policy.Costly && i.Cause == incident.Loss && unjudged && s.Within(i.Warned, facts.EvidenceFor)
 }
 
-// forecast returns the warning of a token loss for which no loss analysis has found a line, or nil. A wide interval may rest on one gap.
+// forecast returns the finding that predicts token timeouts without a persistent fault to explain them, or nil. A forecast with a
+// wide confidence interval is ignored, because it may be based on a single gap.
 func (s *situation) forecast() *checker.Finding {
 	warns := func(x checker.Finding) bool {
 		return x.Code == checker.CodeLossForecast && x.Severity >= checker.Warning
@@ -123,7 +132,8 @@ func (s *situation) forecast() *checker.Finding {
 	return &s.report.Findings[k]
 }
 
-// formsAsUsual reports whether a known fault has cost the token, and the ring has time left to form again with all its members.
+// formsAsUsual reports whether a known fault has caused a token timeout, and the ring still has time to re-form with all its
+// members.
 func (s *situation) formsAsUsual() bool {
 	return cmp.Or(s.threat, s.worsening) != nil && s.Ring.Forming && !s.Ring.Stuck
 }
@@ -145,19 +155,21 @@ func (s *situation) ofKind(kind incident.Kind) *checker.Incident {
 	return s.incidentWith(func(i checker.Incident) bool { return i.Kind == kind })
 }
 
-// joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring that has it.
+// joins reports whether this node lacks quorum only because its Corosync has just started, and has yet to join a ring with quorum.
+// Without this exception, every boot would show as Not safe.
 func (s *situation) joins() bool {
 	f := s.Facts
 	starting := s.unsafe == checker.ReasonNoQuorum && s.inquorate() && !f.Daemon.NoQuorum && f.Within(f.Daemon.RunningAt, facts.JoinWithin)
 
+	// Just after the start of the agent, no bulletin can have shown yet that the others have quorum.
 	unheard := f.Ago(f.Started) < 2*facts.BulletinLag
 	othersRun := slices.ContainsFunc(f.Views, func(v *checker.PeerView) bool { return f.Current(v) && v.Corosync && v.Quorate })
 
-	return starting && (othersRun || unheard && f.Daemon.SeenStart)
+	return starting && (othersRun || (unheard && f.Daemon.SeenStart))
 }
 
-// lossyToDevice returns the members whose paths to the quorum device are failing. The device is there for a split, and
-// without sites no split is among the next failures.
+// lossyToDevice returns the members whose paths to the QDevice are degraded. This needs its own check: the QDevice matters in a
+// network partition, and without known sites no partition is among the predicted failures.
 func lossyToDevice(f *facts.Facts) []uint32 {
 	if f.Device == nil {
 		return nil
@@ -166,8 +178,8 @@ func lossyToDevice(f *facts.Facts) []uint32 {
 	return slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return f.Device.Node(id).Path != checker.PathDegraded })
 }
 
-// faultRemains reports whether a fault goes on that makes no failure cost more. A dead or lossy link may have no
-// incident yet, and the headline names every link that the next failures count as down or failing.
+// faultRemains reports whether a fault continues that makes no further failure more harmful. A dead or lossy link counts even before
+// it has an incident, or the headline would say "the fault ended" next to the name of that link.
 func (s *situation) faultRemains() bool {
 	links := s.Standing.Present
 
@@ -185,7 +197,7 @@ func (s *situation) lossWithoutIncident() *checker.Finding {
 	return nil
 }
 
-// hasSides reports whether a cut divides the cluster into sides whose nodes reach each other.
+// hasSides reports whether a network partition divides the cluster into sides whose nodes reach each other.
 func hasSides(f *facts.Facts) bool {
 	return f.Split != nil && f.Split.Transitive && len(f.Split.Partitions) > 1
 }
@@ -193,6 +205,7 @@ func hasSides(f *facts.Facts) bool {
 // onlyWaits reports whether the network is repaired, and nothing else needs to be done to make the ring whole.
 func (s *situation) onlyWaits() bool {
 	if n := cmp.Or(s.own, s.counting); n != nil && !facts.RepairSaves(n) {
+		// The repair of the network does not stop this countdown, so "wait" would be the wrong advice.
 		return false
 	}
 	if s.unsafe == "" || s.Danger.Has(outage.BadLink) {
@@ -202,7 +215,7 @@ func (s *situation) onlyWaits() bool {
 		return true
 	}
 
-	// This node may have seen the cut only in the bulletins of others.
+	// This node may know the partition only from the bulletins of others, and then has no repair of its own to observe.
 	i := cmp.Or(s.dividing, s.departure, s.first)
 
 	return i != nil && i.Instruction.Action == incident.ActionAwaitRing && !slices.ContainsFunc(s.report.Incidents, s.stillDivides)
@@ -215,21 +228,22 @@ func (s *situation) stillDivides(i checker.Incident) bool {
 	return costly && !i.Traits().Condition && incident.AsksForWork(i.Instruction)
 }
 
-// resetsWithoutCut reports whether this node is about to reset, and neither a cut nor its repair says more.
+// resetsWithoutCut reports whether this node is about to be fenced, and neither a network partition nor its repair explains that
+// better.
 func (s *situation) resetsWithoutCut() bool {
 	if s.own == nil {
 		return false
 	}
 
-	return !facts.CutExplains(s.own) || !hasSides(s.Facts) && s.departure == nil && !s.onlyWaits()
+	return !facts.CutExplains(s.own) || (!hasSides(s.Facts) && s.departure == nil && !s.onlyWaits())
 }
 
-// ofCountdown returns the incident that explains the first reset, or nil.
+// ofCountdown returns the incident that explains the next fencing, or nil.
 func (s *situation) ofCountdown() *checker.Incident {
 	return incident.Open(s.report.Incidents).Explaining(s.NodeID(s.counting.Name))
 }
 
-// tolerated returns the fault that goes on without an incident because Corosync tolerates it, or nil.
+// tolerated returns the fault that continues without an alert because Corosync tolerates it, or nil.
 func (s *situation) tolerated() *checker.Incident {
 	if s.lasting == nil || !s.lasting.Tolerated {
 		return nil
@@ -238,7 +252,7 @@ func (s *situation) tolerated() *checker.Incident {
 	return s.lasting
 }
 
-// firstOrLapse returns the most urgent fault, or else missing protection that asks for a step, or nil.
+// firstOrLapse returns the most urgent fault, or else missing protection that needs an action, or nil.
 func (s *situation) firstOrLapse() *checker.Incident {
 	return cmp.Or(s.first, s.tolerated(), s.incidentWith(func(i checker.Incident) bool { return i.Traits().Lapse && incident.Pressing(i.Instruction) }))
 }

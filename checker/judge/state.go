@@ -60,8 +60,8 @@ func (s *State) allIncidents() []incident.Incident {
 	return slices.Concat(s.Incidents.Open, s.Incidents.Past, s.Conditions.Open, s.Conditions.Past)
 }
 
-// Moves returns how a Resume at now will move the times at which incidents opened, together with the moves of earlier runs.
-// Others know an incident by that time.
+// Moves returns how a Resume at now will shift the times at which incidents opened, together with the shifts of earlier runs. Other
+// packages identify an incident by that time.
 func (s State) Moves(now time.Time, earlier instants.Moves) instants.Moves {
 	var opened []time.Time
 	for _, i := range s.allIncidents() {

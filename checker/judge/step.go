@@ -58,8 +58,8 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 	return report
 }
 
-// impairedSenders returns the nodes that should leave the sending of messages to others. Proxmox VE's notifications need
-// /etc/pve, and an agent without Corosync cannot say who has quorum.
+// impairedSenders returns the nodes that should leave the sending of notifications to others. Proxmox VE's notifications need
+// /etc/pve, and an agent without Corosync cannot say which side has quorum.
 func impairedSenders(f *facts.Facts) (nodes []uint32) {
 	if f.Clustered && !f.Daemon.Fresh {
 		nodes = append(nodes, f.Local.ID)

@@ -1,5 +1,6 @@
-// Package alerting lists what receivers should know of a Report. It is pure, and the last stage of the judge. All decisions about
-// whether something is worth a message are made here or in package outage. Package alerts only compares.
+// Package alerting lists the alerts that receivers should currently have. It is pure, and the last stage of a judge.Step. Whether
+// something is worth a notification is decided here and in package outage. Package alerts only compares this list with what was
+// sent.
 package alerting
 
 import (
@@ -42,15 +43,17 @@ func List(r *checker.Report, d *outage.Danger, impaired []uint32) checker.Alerts
 func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) checker.Alert {
 	o, open := r.Outage, incident.Open(r.Incidents)
 
-	words := *cmp.Or(open.WithKey(o.About), entry)
-	words.Toll = entry.Toll
+	// The text comes from the incident that best describes the present phase, but only the entry stores the impact of the outage.
+	described := *cmp.Or(open.WithKey(o.About), entry)
+	described.Toll = entry.Toll
 
 	a := r.AlertOf(entry)
-	a.Incident, a.Outage, a.Phase = &words, o, o.Phase
+	a.Incident, a.Outage, a.Phase = &described, o, o.Phase
 	a.Severity, a.Worst, a.Opened, a.Seen = checker.Critical, checker.Critical, o.Since, o.Threatened
 	a.Due, a.Urgent, a.Intermittent = o.Phase.Bad(), true, isIntermittent(r, entry)
-	a.News = newsOf(r, entry, d)
+	a.News = updatesOf(r, entry, d)
 
+	// An outage is muted only if all its critical incidents are. The acknowledgement of one fault must not hide a second.
 	muted := entry.Muted != ""
 	for k := range open {
 		if part := &open[k]; part.PartOf == entry.Key {
@@ -58,7 +61,8 @@ func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) chec
 			muted = muted && (part.Muted != "" || part.Severity < checker.Critical)
 		}
 	}
-	a.Held = muted && o.Phase.Bad() // The all-clear of an alarm that was muted after its page is still told.
+	// The all-clear is sent even if the outage was muted after its page.
+	a.Held = muted && o.Phase.Bad()
 
 	if o.Phase.Bad() {
 		a.News = append(a.News, outgrown(r, entry, o.Phase)...)
@@ -67,10 +71,11 @@ func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) chec
 	return a
 }
 
-// newsOf returns the newest fence of an outage, which no other news may hide, and its newest news.
-func newsOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all []checker.News) {
+// updatesOf returns the updates of an outage that receivers should have. The latest fencing is listed separately and first, so that
+// a later phase cannot hide it.
+func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all []checker.News) {
 	o := r.Outage
-	if othersTellFence(r, d) {
+	if othersReportFencing(r, d) {
 		return nil
 	}
 	if !o.Fenced.IsZero() {
@@ -82,12 +87,15 @@ func newsOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all [
 
 	switch {
 	case o.Phase == outage.PhaseFenced, o.Phase == outage.PhaseRecovered && (d.Near || !d.Settled), o.Phase == outage.PhaseRestarted && d.Near:
+		// Fencing is already listed. An update about recovery waits while the cluster is at risk again.
 		return all
 	case o.Phase == outage.PhaseRecovered && o.Restarted.After(o.Alarm):
+		// The guests were restarted in this alarm, possibly after the all-clear, which leaves the phase unchanged.
 		return append(all, restarted, newest)
 	case o.Phase == outage.PhaseRestarted:
 		return append(all, restarted)
-	case o.Phase <= outage.PhaseSplit && d.Repaired: // Only who has had no page needs one.
+	case o.Phase <= outage.PhaseSplit && d.Repaired:
+		// The network already works again. Backdate the update, so that only a receiver that has had no page at all gets it.
 		newest.At = o.Alarm
 	case newest.Result:
 		newest.To = entry.Result.NewsTo
@@ -96,13 +104,14 @@ func newsOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all [
 	return append(all, newest)
 }
 
-// othersTellFence reports whether this node has booted behind the cut that has fenced it. Its last message has announced that,
-// and the side with quorum knows more: what has become of the guests.
-func othersTellFence(r *checker.Report, d *outage.Danger) bool {
+// othersReportFencing reports whether this node was fenced, has rebooted, and should leave the notifications to the other side. Its last
+// notification has predicted the fencing, and only the side with quorum knows what has become of the guests.
+func othersReportFencing(r *checker.Report, d *outage.Danger) bool {
 	own := slices.ContainsFunc(r.Outage.Fences, func(x outage.Reset) bool { return x.Node == r.Node.ID })
 
 	othersRun := r.Outcome != nil && len(r.Outcome.Keeps)+len(r.Outcome.Undecided) > 0
-	behindCut := d.Loses && othersRun || d.Repaired // Then the bulletins have yet to say what the others have told.
+	// Just after a repair, the bulletins have yet to say what the other side has sent.
+	behindCut := (d.Loses && othersRun) || d.Repaired
 
 	return own && behindCut && !slices.Contains(r.Outage.Keys, haLink)
 }
@@ -115,7 +124,7 @@ func ofFault(r *checker.Report, i *checker.Incident) checker.Alert {
 	a.Held = a.Held || waitsForOutage(r, i)
 	a.Due, a.Repaired = isDue(r.At, i), i.Verdict.Repaired && i.Verdict.Occurrences().Count <= 1
 	a.Urgent = i.Traits().Kind == incident.KindForcedQuorum
-	a.Once = i.Traits().Once || i.Verdict.Level == policy.Unusual && !i.Worsens()
+	a.Once = i.Traits().Once || (i.Verdict.Level == policy.Unusual && !i.Worsens())
 	a.Intermittent = isIntermittent(r, i)
 	a.News = outgrown(r, i, outage.NoPhase)
 	a.Details = detailsOf(i)
@@ -123,23 +132,25 @@ func ofFault(r *checker.Report, i *checker.Incident) checker.Alert {
 	return a
 }
 
-// isDue reports whether an incident has waited long enough for its first message.
+// isDue reports whether an incident has waited long enough for its first notification.
 func isDue(now time.Time, i *checker.Incident) bool {
 	switch {
 	case i.Worst == checker.Critical:
 		return true
-	case i.Verdict.Level == policy.Noted: // It has no place, and so no level.
+	case i.Verdict.Level == policy.Noted:
+		// The incident has no location in the network, such as a full disk, so package policy has given it no level and no delay.
 		return i.Severity == checker.Warning && now.Sub(i.Since) >= policy.NoSpareAfter
 	}
 
 	return i.Verdict.Due
 }
 
-// waitsForOutage reports whether a fault of the ring has to wait, because an outage has just had news. Each node sees other
-// effects of that. After the all-clear only warnings wait.
+// waitsForOutage reports whether the alert of a fault on the ring is held, because an outage has just had an update. Each node sees
+// different side effects of an outage, and each effect would otherwise be a separate alert. After the all-clear only warnings are
+// held.
 func waitsForOutage(r *checker.Report, i *checker.Incident) bool {
 	o := r.Outage
-	if !o.Open() || i.Traits().Condition || !o.Phase.Bad() && i.Severity == checker.Critical {
+	if !o.Open() || i.Traits().Condition || (!o.Phase.Bad() && i.Severity == checker.Critical) {
 		return false
 	}
 
@@ -151,7 +162,8 @@ func waitsForOutage(r *checker.Report, i *checker.Incident) bool {
 	return r.At.Sub(o.At) < wait
 }
 
-// outgrown returns the news that a fault has outgrown its acknowledgement, if it has. That time comes from the clock of any node.
+// outgrown returns an update if a fault has become worse than it was when it was acknowledged. The time may come from the clock of
+// any node, so it is backdated a little, and ignored while it lies in the future.
 func outgrown(r *checker.Report, i *checker.Incident, phase outage.Phase) []checker.News {
 	if i.Unacknowledged.IsZero() || i.Unacknowledged.After(r.At) {
 		return nil
@@ -160,7 +172,7 @@ func outgrown(r *checker.Report, i *checker.Incident, phase outage.Phase) []chec
 	return []checker.News{{Phase: phase, At: i.Unacknowledged.Add(-policy.SeenApart)}}
 }
 
-// detailsOf returns what a message says about a fault. A fault that has eased needs no update.
+// detailsOf returns the statements of a notification whose change is worth an update. A fault that has eased needs no such update.
 func detailsOf(i *checker.Incident) []checker.Detail {
 	if i.Verdict.ActiveLevel <= policy.Unusual {
 		return nil
@@ -173,14 +185,15 @@ func detailsOf(i *checker.Incident) []checker.Detail {
 	if cure := i.Instruction.Cure; cure != nil {
 		all = append(all, checker.Detail{Text: "cure " + strings.Join(cure.Set, " "), Wait: policy.UpdateEvery})
 	}
-	if !i.Effect(incident.EffectMayFence).IsZero() { // The reader may be about to work on the other link.
+	if !i.Effect(incident.EffectMayFence).IsZero() {
+		// This has a short delay, because the reader may be about to work on the other link.
 		all = append(all, checker.Detail{Text: "may fence", Wait: policy.WarnAfter})
 	}
 
 	return all
 }
 
-// isIntermittent reports whether a fault lets packets pass between its short silences, and has not divided the cluster.
+// isIntermittent reports whether a fault lets packets pass between short gaps, and has not partitioned the cluster.
 func isIntermittent(r *checker.Report, i *checker.Incident) bool {
-	return i.Verdict.Kind != policy.Cut && !i.Traits().Condition && (r.Outcome == nil || r.Outcome.Happened && !i.Alarm.Divided)
+	return i.Verdict.Kind != policy.Cut && !i.Traits().Condition && (r.Outcome == nil || (r.Outcome.Happened && !i.Alarm.Divided))
 }
