@@ -1,7 +1,7 @@
 // Package judge turns observations of a cluster into one immutable Report. It is pure: time is an argument, and there
 // are no goroutines, loggers or I/O.
 //
-// A Step has five stages. Each is a package, which imports only the earlier ones:
+// A Step has five stages, each in its own package:
 //
 //  1. facts reads the Input and the last State.
 //  2. rules turns facts into findings.
@@ -23,7 +23,7 @@ import (
 
 // Step judges in, given the State that the previous Step returned. It is pure: equal arguments give equal results, and
 // prev is not changed. The data that in points to must not be changed afterwards, because the Report shares parts of
-// it. Step is meant to be called about 20 times a second.
+// it. The agent calls Step between 4 and 40 times a second.
 func Step(prev State, in checker.Input) (State, checker.Report) {
 	f, readers := facts.Read(&prev.State, &in)
 	next := State{State: readers}
