@@ -113,8 +113,8 @@ func (w *world) report(id uint32, a *agent) *checker.Report {
 		}
 		i := checker.Incident{
 			Key: f.key(), Place: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks}, Named: incident.Place{Side: []uint32{f.node}, Link: incident.AllLinks},
-			Since: w.start.Add(f.start), Opened: w.start.Add(opened), Calm: checker.Seconds(calm), Severity: checker.Warning, Worst: checker.Warning,
-			Title: format.TextOf("a fault"), Fault: incident.Fault{Text: format.TextOf("a fault")}, Warned: w.start.Add(min(w.past(), f.end)),
+			Since: w.start.Add(f.start), Opened: w.start.Add(opened), RecoveryPeriod: checker.Seconds(calm), Severity: checker.Warning, Worst: checker.Warning,
+			Title: format.TextOf("a fault"), Fault: incident.Fault{Text: format.TextOf("a fault")}, LastEvidence: w.start.Add(min(w.past(), f.end)),
 		}
 		if f.page {
 			i.Severity, i.Worst, i.Paged = checker.Critical, checker.Critical, w.start.Add(min(w.past(), f.end))

@@ -61,7 +61,7 @@ func (l *ledger) update(now time.Time, s Input) {
 	if l.Begun.IsZero() {
 		l.Begun, l.changed = now, true
 	}
-	if !l.updated.IsZero() && now.Sub(l.updated) > policy.StoodStill {
+	if !l.updated.IsZero() && now.Sub(l.updated) > policy.AgentStall {
 		// The agent has stalled, and has missed what its peers sent meanwhile. turn waits for their bulletins.
 		l.resumedAt = now
 	}

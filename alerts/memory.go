@@ -108,7 +108,7 @@ func (l *ledger) keep(name string, e Entry) {
 		return
 	}
 
-	span := policy.Span{From: e.At.Add(-policy.Calm), To: e.At}
+	span := policy.Span{From: e.At.Add(-policy.MinRecoveryPeriod), To: e.At}
 	all := slices.DeleteFunc(slices.Clone(l.Outages), func(s policy.Span) bool { return e.At.Sub(s.To) > keepFor })
 	if n := len(all); n > 0 && before.ofOutage() {
 		// The notification continues an open outage, so extend the span of that outage.

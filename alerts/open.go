@@ -95,7 +95,7 @@ func (l *ledger) compare(now time.Time, a *checker.Alert, name string, s Input) 
 
 // notificationFor returns the notification for an update of an alert. e is the last notification, which counts only if notified is
 // true.
-func notificationFor(a *checker.Alert, update *checker.News, e Entry, notified bool) due {
+func notificationFor(a *checker.Alert, update *checker.AlertUpdate, e Entry, notified bool) due {
 	n := Notification{Reason: Worse, Severity: a.Severity, Phase: update.Phase, Result: update.Result && a.Incident.Result.Fate != ""}
 
 	switch {
@@ -119,9 +119,9 @@ func notificationFor(a *checker.Alert, update *checker.News, e Entry, notified b
 
 // unsentUpdate returns the first update of an alert that the receiver has not been sent, or nil. Updates about recovery count only
 // for a receiver that wants resolved notifications, and only while its alert is open.
-func (l *ledger) unsentUpdate(a *checker.Alert, name string, e Entry) *checker.News {
-	for k := range a.News {
-		update := &a.News[k]
+func (l *ledger) unsentUpdate(a *checker.Alert, name string, e Entry) *checker.AlertUpdate {
+	for k := range a.Updates {
+		update := &a.Updates[k]
 
 		good := update.Phase == outage.PhaseRecovered || (update.Phase == outage.PhaseRestarted && !a.Phase.Bad())
 		if (!good || (l.config.SendResolved && !e.Over)) && update.At.After(l.notifiedUntil(a, update, name, e)) {
@@ -134,13 +134,13 @@ func (l *ledger) unsentUpdate(a *checker.Alert, name string, e Entry) *checker.N
 
 // notifiedUntil returns the time up to which the receiver knows of updates of this kind. An update with a later time is due.
 // Returning update.At therefore suppresses the update, and returning the zero time forces it. e is the last notification.
-func (l *ledger) notifiedUntil(a *checker.Alert, update *checker.News, name string, e Entry) time.Time {
+func (l *ledger) notifiedUntil(a *checker.Alert, update *checker.AlertUpdate, name string, e Entry) time.Time {
 	switch own := e.By == l.node; {
 	case update.Phase == outage.PhaseFenced && !e.Over:
 		// The other side of a network partition may have sent the last notification without knowing of the fencing. Compare with the
 		// last notification that listed fenced nodes.
 		return l.Fences
-	case !e.Over && e.Phase.StandsFor(update.Phase, update.Detail), update.Phase == outage.PhaseRestarted && e.Phase == update.Phase && !own:
+	case !e.Over && e.Phase.Covers(update.Phase, update.Detail), update.Phase == outage.PhaseRestarted && e.Phase == update.Phase && !own:
 		// The last notification already covers this phase. Nodes enter these phases at different times, so a comparison of times
 		// would send duplicates.
 		return update.At

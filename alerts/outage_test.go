@@ -26,7 +26,7 @@ func TestNoPageAfterAllClear(t *testing.T) {
 		l.keep("2", Entry{Phase: outage.PhaseSplit, Severity: checker.Critical, By: 2, At: timeOf(20)})
 		l.keep("2", Entry{Phase: outage.PhaseRecovered, Severity: checker.Critical, By: 2, At: timeOf(90), Over: c.closed})
 
-		i := checker.Incident{Key: "1-3", Cause: incident.Cut, Severity: checker.Critical, Since: c.since, Warned: c.warned, Paged: c.paged}
+		i := checker.Incident{Key: "1-3", Cause: incident.Cut, Severity: checker.Critical, Since: c.since, LastEvidence: c.warned, Paged: c.paged}
 		i.Worst, i.Verdict.Due = checker.Critical, true
 		r := listed(&checker.Report{At: timeOf(100), Node: checker.NodeRef{ID: 1}, Incidents: []checker.Incident{i}})
 
@@ -63,7 +63,7 @@ func TestEndHasItsOwnFences(t *testing.T) {
 // TestOneAllClear: an outage was paged under one key. Its all-clear went out under another, which a new fault may have taken since.
 func TestOneAllClear(t *testing.T) {
 	page := Entry{Phase: outage.PhaseSplit, Severity: checker.Critical, By: 1, At: timeOf(20)}
-	recovered := &checker.Alert{Phase: outage.PhaseRecovered, News: []checker.News{{Phase: outage.PhaseRecovered, At: timeOf(89)}}}
+	recovered := &checker.Alert{Phase: outage.PhaseRecovered, Updates: []checker.AlertUpdate{{Phase: outage.PhaseRecovered, At: timeOf(89)}}}
 
 	for name, c := range map[string]struct {
 		other Entry

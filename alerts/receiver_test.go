@@ -75,9 +75,9 @@ type inputs struct {
 func (s *inputs) begin(key string, severity checker.Severity) {
 	i, known := s.open[key]
 	if !known {
-		i = checker.Incident{Key: key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Since: time.Now(), Opened: time.Now(), Calm: checker.Seconds(time.Minute)}
+		i = checker.Incident{Key: key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Since: time.Now(), Opened: time.Now(), RecoveryPeriod: checker.Seconds(time.Minute)}
 	}
-	i.Severity, i.Worst, i.Warned = severity, max(severity, i.Worst), time.Now()
+	i.Severity, i.Worst, i.LastEvidence = severity, max(severity, i.Worst), time.Now()
 	if severity == checker.Critical {
 		i.Paged = time.Now()
 	}

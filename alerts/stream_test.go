@@ -81,7 +81,7 @@ func (s *stream) report(second int) *checker.Report {
 		i := s.open[key]
 		isEntry := s.outage.Open() && key == s.outage.Key
 
-		if now.Sub(i.Warned) < policy.Calm || isEntry && s.outage.Lasts() {
+		if now.Sub(i.LastEvidence) < policy.MinRecoveryPeriod || isEntry && s.outage.Lasts() {
 			if s.acknowledged && len(i.Alarm.Starts) > 1 && len(d.Threats) == 0 {
 				i.Muted, i.MutedBy = "acknowledged: known", checker.MutedByAcknowledgement
 			}
@@ -122,7 +122,7 @@ func (s *stream) danger(second int) (d outage.Danger, cause string) {
 		if !known {
 			i = checker.Incident{Key: x.key, Fault: incident.Fault{Text: format.TextOf("a fault")}, Cause: incident.Cut, Since: now, Opened: now}
 		}
-		i.Severity, i.Worst, i.Warned, i.Paged = checker.Critical, checker.Critical, now, now
+		i.Severity, i.Worst, i.LastEvidence, i.Paged = checker.Critical, checker.Critical, now, now
 
 		if t, threatens := x.threat(second); threatens {
 			d.Threats, cause = append(d.Threats, t), x.key
@@ -153,7 +153,7 @@ func (x trouble) threat(second int) (outage.Threat, bool) {
 func (s *stream) follow(now time.Time, d outage.Danger, cause string) {
 	entry := s.open[s.outage.Key]
 
-	in := outage.Input{Now: now, Danger: d, Toll: &entry.Toll, Cause: outage.Cause{Since: s.open[cause].Since}}
+	in := outage.Input{Now: now, Danger: d, Impact: &entry.Impact, Cause: outage.Cause{Since: s.open[cause].Since}}
 	s.outage, s.alarms = s.outage.Step(in, s.alarms)
 
 	entry.Alarm, entry.PartOf = entry.Alarm.After(&s.outage), ""

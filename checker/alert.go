@@ -57,8 +57,8 @@ type Alert struct {
 	// Repaired is true if its fault has come once, and is known to have ended. Its page is then taken back without a wait.
 	Repaired bool
 
-	// News has the events that need a message at once, the most important first.
-	News []News
+	// Updates has the events that need a notification at once, the most important first.
+	Updates []AlertUpdate
 
 	// Details has what a reader takes from a message. One that the last message lacked is worth an update.
 	Details []Detail
@@ -70,8 +70,8 @@ type Alert struct {
 	Intermittent bool
 }
 
-// News is an event that needs a message, unless a later one has told it.
-type News struct {
+// AlertUpdate is an event that needs a notification, unless a later notification has covered it.
+type AlertUpdate struct {
 	// Phase is zero for an event that belongs to no outage.
 	Phase outage.Phase
 	At    time.Time
@@ -103,7 +103,7 @@ func (a *Alert) HasKey(key string) bool { return slices.Contains(a.Keys, key) }
 func (r *Report) AlertOf(i *Incident) Alert {
 	a := Alert{
 		Keys: append([]string{i.Key}, i.Former...), Incident: i, Severity: i.Severity, Worst: i.Worst,
-		Since: i.Since, Opened: i.Opened, Seen: i.Warned, Paged: i.Paged, Held: i.Muted != "" || i.PartOf != "",
+		Since: i.Since, Opened: i.Opened, Seen: i.LastEvidence, Paged: i.Paged, Held: i.Muted != "" || i.PartOf != "",
 	}
 
 	a.OfRing = i.Traits().Key == "" && !i.Traits().Condition

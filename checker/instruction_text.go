@@ -44,12 +44,12 @@ func (in InstructionWords) withMitigation(w Wording) Wording {
 	if len(in.Absent) > 0 { // A node that is off would return with the old file, and its Corosync would refuse to run.
 		return w.then("a setting can limit the damage, but corosync.conf must not change while a node is missing: first bring %s back", ListNodes(in.Absent))
 	}
-	if in.Cure == nil {
+	if in.Mitigation == nil {
 		return w
 	}
 
 	return w.then("if you cannot repair it today, limit the damage with a setting. This prints the commands").run("quorumwatch advise").
-		help("They %s", format.Setting(in.Cure.Set, in.Cure.Failover, in.Cure.FailoverBefore))
+		help("They %s", format.Setting(in.Mitigation.Set, in.Mitigation.Failover, in.Mitigation.FailoverBefore))
 }
 
 // withPort says where the link of the last action begins on the reporting node.

@@ -49,7 +49,7 @@ func (d *draft) cleared() {
 	}
 
 	d.timers()
-	d.sign("The incident will be closed after " + format.Rough(i.Calm.Duration()) + " without a fault.")
+	d.sign("The incident will be closed after " + format.Rough(i.RecoveryPeriod.Duration()) + " without a fault.")
 }
 
 // outlasts reports whether a fault goes on after its alarm, as a queue, the loss from before a cut, or the fault of one link may.
@@ -68,8 +68,8 @@ func (d *draft) stillBroken() (faults []format.Text) {
 
 	for k := range d.Report.Incidents {
 		other := &d.Report.Incidents[k]
-		dead := other.Silent && !other.Resting() && other.Place.Link != incident.AllLinks
-		tooBad := i.Kind == incident.KindHALink && other.Slow() && d.At.Sub(other.Warned) < policy.Apart
+		dead := other.Silent && !other.Inactive() && other.Place.Link != incident.AllLinks
+		tooBad := i.Kind == incident.KindHALink && other.Slow() && d.At.Sub(other.LastEvidence) < policy.Apart
 		if other.Key != i.Key && (dead || tooBad) {
 			faults = append(faults, other.Fault.Text)
 		}
@@ -131,7 +131,7 @@ func (d *draft) lasted() {
 
 	began, end := d.Since, cmp.Or(i.Ended, d.At)
 	length := format.Time(end.Sub(began))
-	if i.Warned.After(d.Since) {
+	if i.LastEvidence.After(d.Since) {
 		began, end = incident.Span(i)
 		length = incident.LastedText(i, format.Time)
 	}

@@ -142,7 +142,7 @@ func (c Cluster) Report(at time.Time, state State) *checker.Report {
 		c.split(r)
 	}
 	for i := range r.Incidents {
-		r.Incidents[i].Warned = at
+		r.Incidents[i].LastEvidence = at
 	}
 	r.Standing = c.standing(r, state)
 	return r
@@ -259,7 +259,7 @@ func trouble(since time.Time, cause checker.Cause, severity checker.Severity, ke
 	}
 
 	return checker.Incident{
-		Key: key, Title: format.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), Warned: since.Add(time.Second),
+		Key: key, Title: format.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), LastEvidence: since.Add(time.Second),
 		Kind: incident.Kind(cause.String()), Fault: incident.Fault{Text: format.TextOf(fault), Past: format.TextOf(past)}, Effects: effects,
 		Timeline: []incident.Event{
 			{At: since, Kind: incident.EventFirstSign, What: "first sign"}, {At: since.Add(time.Second), Kind: incident.EventSeverity, What: severity.String()},

@@ -9,16 +9,16 @@ import (
 // TestAbsorb checks that an incident that becomes a part of another one leaves its severity, its costs and its keys there.
 func TestAbsorb(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	whole := Incident{Key: "3,4", Severity: Warning, Worst: Warning, Since: at, Warned: at, Timeline: []Event{{At: at, What: "first sign"}, {At: at, What: "warning"}}}
+	whole := Incident{Key: "3,4", Severity: Warning, Worst: Warning, Since: at, LastEvidence: at, Timeline: []Event{{At: at, What: "first sign"}, {At: at, What: "warning"}}}
 	part := Incident{
-		Key: "4", Former: []string{"3,4", "4@0"}, Severity: Critical, Worst: Critical, Since: at.Add(-time.Minute), Warned: at.Add(time.Second), Paged: at.Add(time.Second),
+		Key: "4", Former: []string{"3,4", "4@0"}, Severity: Critical, Worst: Critical, Since: at.Add(-time.Minute), LastEvidence: at.Add(time.Second), Paged: at.Add(time.Second),
 		Lost: []uint32{4}, NoQuorum: true, TokenLosses: 2,
 		Timeline: []Event{{At: at.Add(-time.Minute), What: "first sign"}, {At: at, What: "warning"}, {At: at, What: "critical"}, {At: at, What: "the ring lost b2"}},
 	}
 	for range 100 { // again and again
 		whole.absorb(part)
 	}
-	if whole.Severity != Critical || whole.Worst != Critical || !whole.Paged.Equal(part.Paged) || !whole.Warned.Equal(part.Warned) || !whole.Since.Equal(part.Since) {
+	if whole.Severity != Critical || whole.Worst != Critical || !whole.Paged.Equal(part.Paged) || !whole.LastEvidence.Equal(part.LastEvidence) || !whole.Since.Equal(part.Since) {
 		t.Errorf("severity or times: %+v", whole)
 	}
 	if !whole.NoQuorum || whole.TokenLosses != 200 || !slices.Equal(whole.Lost, []uint32{4}) {

@@ -54,7 +54,7 @@ func (s *State) agree(e *Evidence) {
 		oldEnough := t.own() || e.Now.Sub(t.Since) >= adoptAfter
 		if !disputed && oldEnough && !s.over(t) && !s.faded(e.Now, t) {
 			i := s.begin(e, t.Named, t.Cause, t.Since)
-			i.Warned = t.Warned
+			i.LastEvidence = t.LastEvidence
 			if t.Cause == Cut && !t.Paged.IsZero() {
 				// This node was off during the partition, and has measured no gap. Count the time until its start as the gap, or the
 				// token timeout that its return causes would be blamed on short, recurring gaps.
@@ -81,20 +81,20 @@ func (i *Incident) onlySharesKey(t PeerIncident) bool {
 
 // learn adds what a peer knows about the same incident.
 func (i *Incident) learn(e *Evidence, t PeerIncident) {
-	if t.own() && t.Warned.After(i.Returned.Add(-timeError)) {
+	if t.own() && t.LastEvidence.After(i.Returned.Add(-timeError)) {
 		// A node knows best what is wrong with itself. But until it notices that the fault has returned, its bulletin still
 		// describes the previous fault, which must not count.
 		i.Evidence[t.Cause] = max(i.Evidence[t.Cause], 1)
 		i.weighStop(e.Now, t.Cause)
 	}
 
-	if t.Hurts {
+	if t.CausesTokenTimeouts {
 		// Each node analyzes only its own measurements. Keep the incident open here too, so that the nodes agree on its level.
 		i.costlyAtPeer = e.Now
 		i.see(policy.At(e.Now, policy.Loss, policy.Hinders))
 	}
-	if e.after(t.Warned, i.Warned) {
-		i.Warned = t.Warned
+	if e.after(t.LastEvidence, i.LastEvidence) {
+		i.LastEvidence = t.LastEvidence
 	}
 	if e.after(t.Paged, i.Paged) {
 		i.Paged = t.Paged
@@ -140,18 +140,18 @@ func (s *State) over(t PeerIncident) bool {
 		overlaps := p.Named.contains(t.Named) || t.Named.contains(p.Named)
 		same := overlaps || p.Key == key || slices.Contains(p.Former, key)
 
-		return same && !t.Hurts && t.Since.Before(p.Warned.Add(timeError))
+		return same && !t.CausesTokenTimeouts && t.Since.Before(p.LastEvidence.Add(timeError))
 	})
 }
 
 // faded reports whether the evidence of a peer's incident is so old that the next Step would drop the incident again. If nodes
 // adopted such an incident, they would pass it back and forth forever.
 func (s *State) faded(now time.Time, t PeerIncident) bool {
-	return s.isStale(now, t.Warned) && t.Paged.IsZero() && !t.Hurts
+	return s.isStale(now, t.LastEvidence) && t.Paged.IsZero() && !t.CausesTokenTimeouts
 }
 
 // onlyOpenAtPeer reports whether a peer's incident has ended here, and is in the last seconds of its recovery period at the peer. A
 // new fault at the same place must not inherit its cause or its start.
 func (s *State) onlyOpenAtPeer(now time.Time, t PeerIncident) bool {
-	return now.Sub(t.Warned) > policy.Calm-timeError && s.over(t)
+	return now.Sub(t.LastEvidence) > policy.MinRecoveryPeriod-timeError && s.over(t)
 }

@@ -10,18 +10,18 @@ import (
 func TestNotedIncidentIsNotEchoed(t *testing.T) {
 	const step = 250 * time.Millisecond
 
-	gap := PeerIncident{By: 4, Named: Place{Side: []uint32{4}}, Cause: Cut, Since: faultBegan, Warned: faultBegan.Add(time.Second)}
+	gap := PeerIncident{By: 4, Named: Place{Side: []uint32{4}}, Cause: Cut, Since: faultBegan, LastEvidence: faultBegan.Add(time.Second)}
 	nodes, adopted := map[uint32]State{1: {}, 2: {}}, false
 
 	for now := faultBegan.Add(-time.Minute); now.Sub(faultBegan) < 2*activeFor; now = now.Add(step) {
 		var bulletins []PeerIncident
-		if now.After(gap.Warned) && now.Sub(gap.Warned) < activeFor {
+		if now.After(gap.LastEvidence) && now.Sub(gap.LastEvidence) < activeFor {
 			bulletins = append(bulletins, gap)
 		}
 		for id, s := range nodes {
 			for _, i := range s.Open {
 				adopted = true
-				bulletins = append(bulletins, PeerIncident{By: id, Named: i.Named, Cause: i.Cause, Since: i.Since, Warned: i.Warned})
+				bulletins = append(bulletins, PeerIncident{By: id, Named: i.Named, Cause: i.Cause, Since: i.Since, LastEvidence: i.LastEvidence})
 			}
 		}
 

@@ -135,7 +135,7 @@ func (s *State) handOver(e *Evidence, from *Incident) {
 // left the ring, only its own agent sees that fault.
 func (i *Incident) shows(e *Evidence) bool {
 	admits := func(t PeerIncident) bool {
-		return t.own() && t.Cause == i.Cause && i.Place.Has(t.By) && e.Now.Sub(t.Warned) < breakFor
+		return t.own() && t.Cause == i.Cause && i.Place.Has(t.By) && e.Now.Sub(t.LastEvidence) < breakFor
 	}
 
 	return e.Now.Sub(i.symptomAt) < breakFor || slices.ContainsFunc(e.Peers, admits)
@@ -233,7 +233,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 		if c.Node != 0 && i.Place.Has(c.Node) && !pastStall && !i.cannotExplain(e, c.Node) && !s.overtaken(i) {
 			points += 20
 		}
-		if e.Now.Sub(i.Warned) < badFor && !i.Usual(e.Now) {
+		if e.Now.Sub(i.LastEvidence) < badFor && !i.Usual(e.Now) {
 			points += 10
 		}
 		if c.token() && (s.longUnused(i) || i.rejoined(e.Now)) {
@@ -245,7 +245,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 			points -= 25
 		}
 		if lasting := c.Quorum || c.Unsettled; lasting && e.Now.Sub(i.caused) < breakFor {
-			// These costs repeat in every Step and renew Warned themselves. Only a fresh symptom shows that the fault is still
+			// These costs repeat in every Step and renew LastEvidence themselves. Only a fresh symptom shows that the fault is still
 			// there.
 			points += 5
 		}
@@ -255,7 +255,7 @@ func (s *State) worst(e *Evidence, c Cost) *Incident {
 	var worst *Incident
 	for k := range s.Open {
 		i := &s.Open[k]
-		if e.Now.Sub(i.Warned) > activeFor+costWaits || (i.inactive && !i.isIntermittent()) || s.onlySpare(e.Now, i, c) {
+		if e.Now.Sub(i.LastEvidence) > activeFor+costWaits || (i.inactive && !i.isIntermittent()) || s.onlySpare(e.Now, i, c) {
 			continue
 		}
 		if worst == nil || cmp.Or(cmp.Compare(rank(i), rank(worst)), i.Began().Compare(worst.Began())) > 0 {

@@ -18,7 +18,7 @@ func (s *State) owner(e *Evidence, f fault, p Path) *Incident {
 		i := &s.Open[k]
 
 		claim := i.claim(e, f, p)
-		newer := best != nil && i.Warned.After(best.Warned)
+		newer := best != nil && i.LastEvidence.After(best.LastEvidence)
 		if claim > bestClaim || (claim == bestClaim && newer) {
 			best = i
 			bestClaim = claim
@@ -81,13 +81,13 @@ func (i *Incident) onlyMeets(f fault) bool {
 func (i *Incident) admits(e *Evidence, f fault) bool {
 	if !i.onPaths() {
 		// A host that stalls delays its answers, and not always on all paths.
-		stalling := i.Cause == Stall && !f.whole && e.Now.Sub(i.Warned) <= activeFor
+		stalling := i.Cause == Stall && !f.whole && e.Now.Sub(i.LastEvidence) <= activeFor
 		return stalling || i.stallExplains(e.Now, f) || f.kind == unlinked || (f.kind == silent && slices.Equal(i.Place.Side, f.place.Side))
 	}
 
 	newer := f.since.Sub(instants.Later(i.Since, i.renewed)) > timeError
 	newCut := f.kind == silent && f.whole && newer && f.fresh()
-	sameNodes := slices.Equal(i.Place.Side, f.place.Side) && e.Now.Sub(i.Warned) < badFor && !i.Steady
+	sameNodes := slices.Equal(i.Place.Side, f.place.Side) && e.Now.Sub(i.LastEvidence) < badFor && !i.Steady
 	if !newCut || sameNodes {
 		return true
 	}

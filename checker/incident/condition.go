@@ -44,7 +44,7 @@ func (s Conditions) Sanitize() Conditions {
 }
 
 // Step returns the next Conditions, given the conditions that hold now, at most one for each key. An incident opens at once, and
-// ends when its condition has been absent for the recovery period (policy.CalmAfter). During that period it keeps its last title,
+// ends when its condition has been absent for the recovery period (policy.RecoveryPeriodAfter). During that period it keeps its last title,
 // and has no advice. When it ends, it takes the cause and the nodes of its Peak, so that the history shows the fault at its worst.
 func (s Conditions) Step(now time.Time, present []Condition) Conditions {
 	next := Conditions{Past: s.Past, At: now, unmeasured: lastUnmeasured(s.unmeasured, s.At, now)}
@@ -91,16 +91,16 @@ func (c Condition) open(now time.Time) Incident {
 	place := Place{Side: c.Nodes, Link: AllLinks}
 
 	return Incident{
-		Key:      c.Key,
-		Place:    place,
-		Named:    place,
-		Cause:    c.Cause,
-		Since:    c.Since,
-		Opened:   now,
-		Warned:   now,
-		Calm:     format.Seconds(policy.Calm),
-		Evidence: map[Cause]format.Seconds{},
-		Timeline: []Event{firstSign(c.Since)},
+		Key:            c.Key,
+		Place:          place,
+		Named:          place,
+		Cause:          c.Cause,
+		Since:          c.Since,
+		Opened:         now,
+		LastEvidence:   now,
+		RecoveryPeriod: format.Seconds(policy.MinRecoveryPeriod),
+		Evidence:       map[Cause]format.Seconds{},
+		Timeline:       []Event{firstSign(c.Since)},
 	}
 }
 
@@ -129,18 +129,18 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 // gradeCondition sets the severity to the worst that the condition had within the recovery period, or to OK if it was absent
 // throughout.
 func (i *Incident) gradeCondition(now time.Time) {
-	calm := policy.CalmAfter(i.Quiet.Duration())
+	calm := policy.RecoveryPeriodAfter(i.Quiet.Duration())
 
 	severity := OK
 	switch {
 	case now.Sub(i.Paged) < calm:
 		severity = Critical
-	case now.Sub(i.Warned) < calm:
+	case now.Sub(i.LastEvidence) < calm:
 		severity = Warning
 	}
 
 	if severity != i.Severity {
 		i.note(now, EventSeverity, severity.String())
 	}
-	i.Severity, i.Worst, i.Calm = severity, max(i.Worst, severity), format.Seconds(calm)
+	i.Severity, i.Worst, i.RecoveryPeriod = severity, max(i.Worst, severity), format.Seconds(calm)
 }

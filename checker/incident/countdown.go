@@ -93,7 +93,7 @@ func (s *State) threatened(e *Evidence, c Countdown) *Incident {
 		divides := len(i.Lost) > 0 || i.NoQuorum || (i.Place.Link == AllLinks && i.Place.Has(c.Node))
 
 		switch {
-		case e.Now.Sub(i.Warned) > activeFor:
+		case e.Now.Sub(i.LastEvidence) > activeFor:
 		case i.Cause == Stall && c.Fault == Unknown && len(i.Lost) == 0 && !i.NoQuorum:
 			// The stall has cost neither a member nor quorum, so it cannot have started the countdown.
 		case about:

@@ -26,7 +26,7 @@ type Division struct {
 // Divides reports whether an incident lies between this node and another side, or between members that cannot agree on a
 // ring. The Division may be nil.
 func (i *Incident) Divides(now time.Time, d *Division) bool {
-	if d == nil || i.inactive || i.StandsBy(now, d) {
+	if d == nil || i.inactive || i.IsBystander(now, d) {
 		return false
 	}
 
@@ -36,10 +36,10 @@ func (i *Incident) Divides(now time.Time, d *Division) bool {
 	return far || slices.ContainsFunc(d.DeadPairs, func(p [2]uint32) bool { return i.Place.Separates(p[0], p[1]) })
 }
 
-// StandsBy reports whether the incident is packet loss or latency that merely coincides with a partition, and must not be blamed for
+// IsBystander reports whether the incident is packet loss or latency that merely coincides with a partition, and must not be blamed for
 // it. The incident has cost no member, and either its persistent fault is no worse than usual, or the partition runs elsewhere. The
 // Division may be nil.
-func (i *Incident) StandsBy(now time.Time, d *Division) bool {
+func (i *Incident) IsBystander(now time.Time, d *Division) bool {
 	return len(i.Lost) == 0 && !i.NoQuorum && (i.Usual(now) || i.joinsSide(d))
 }
 
@@ -61,7 +61,7 @@ func (i *Incident) joinsSide(d *Division) bool {
 func (s *State) findDangers(e *Evidence) {
 	for k := range s.Open {
 		switch i := &s.Open[k]; {
-		case e.Now.Sub(i.Warned) >= badFor:
+		case e.Now.Sub(i.LastEvidence) >= badFor:
 		case i.blocksToken(e):
 			i.warnOfSplit(e.Now, "the token must pass between two nodes that cannot reach each other")
 		case i.Cause == Corosync && slices.ContainsFunc(e.Stopped, i.Place.Has):

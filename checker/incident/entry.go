@@ -66,8 +66,8 @@ func (o Open) CorrectEntry(now time.Time, entry *Incident) *Incident {
 			o[k].PartOf = cut.Key
 		}
 	}
-	cut.Toll, cut.PartOf = entry.Toll, ""
-	entry.Toll, entry.FenceCause, entry.Split, entry.PartOf = outage.Toll{}, nil, time.Time{}, cut.Key
+	cut.Impact, cut.PartOf = entry.Impact, ""
+	entry.Impact, entry.FenceCause, entry.Split, entry.PartOf = outage.Impact{}, nil, time.Time{}, cut.Key
 
 	return cut
 }

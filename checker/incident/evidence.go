@@ -163,14 +163,14 @@ type Change struct {
 
 // PeerIncident is an open incident of a peer.
 type PeerIncident struct {
-	By     uint32
-	Named  Place // that its key describes
-	Cause  Cause
-	Since  time.Time
-	Warned time.Time
-	Paged  time.Time
-	Calm   time.Duration
-	Hurts  bool // The peer's own loss analysis has found that the persistent fault causes token timeouts.
+	By                  uint32
+	Named               Place // that its key describes
+	Cause               Cause
+	Since               time.Time
+	LastEvidence        time.Time
+	Paged               time.Time
+	RecoveryPeriod      time.Duration
+	CausesTokenTimeouts bool // The peer's own loss analysis has found that the persistent fault causes token timeouts.
 }
 
 // PairState describes whether two nodes reach each other on any link.

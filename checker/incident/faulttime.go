@@ -56,7 +56,7 @@ const rejoinWithin = 10 * time.Second
 // evidentFor returns how long an incident has had evidence. For a single cut it returns the length of the gap, because the evidence
 // continues until the ring has re-formed, which is longer than the fault.
 func evidentFor(i *Incident) time.Duration {
-	evident := max(cmp.Or(i.Warned, i.Ended).Sub(i.Since), 0)
+	evident := max(cmp.Or(i.LastEvidence, i.Ended).Sub(i.Since), 0)
 
 	gap := i.WorstGap.Duration()
 	if i.Cause == Cut && i.Quiet == 0 && gap > 0 && (evident-gap).Abs() <= rejoinWithin {
@@ -179,7 +179,7 @@ func Repaired(now time.Time, open, past []Incident) []*Incident {
 
 		stands := i.Ended.IsZero() && i.Verdict.ActiveLevel > policy.Noted
 
-		return stands || i.Tolerated || now.Sub(i.Warned) < repairedAfter
+		return stands || i.Tolerated || now.Sub(i.LastEvidence) < repairedAfter
 	})
 }
 
@@ -187,7 +187,7 @@ func Repaired(now time.Time, open, past []Incident) []*Incident {
 func recent(now time.Time, open, past []Incident) (all []*Incident) {
 	for _, list := range [][]Incident{past, open} {
 		for k := range list {
-			if i := &list[k]; !i.Traits().Condition && now.Sub(i.Warned) < remembered {
+			if i := &list[k]; !i.Traits().Condition && now.Sub(i.LastEvidence) < remembered {
 				all = append(all, i)
 			}
 		}

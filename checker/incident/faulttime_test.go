@@ -13,7 +13,7 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func cutAt(key string, begin, length time.Duration) Incident {
 	since := start.Add(begin)
 
-	return Incident{Key: key, Cause: Cut, Since: since, Warned: since.Add(length), Calm: format.Seconds(time.Minute)}
+	return Incident{Key: key, Cause: Cut, Since: since, LastEvidence: since.Add(length), RecoveryPeriod: format.Seconds(time.Minute)}
 }
 
 func TestRepairedWhileOpen(t *testing.T) {
@@ -32,7 +32,7 @@ func TestRepairedWhileOpen(t *testing.T) {
 		{"is expected back", flapping, time.Minute, false},
 		{"stays away", once, time.Minute, true},
 	} {
-		if got := len(Repaired(test.i.Warned.Add(test.quiet), []Incident{test.i}, nil)) == 1; got != test.want {
+		if got := len(Repaired(test.i.LastEvidence.Add(test.quiet), []Incident{test.i}, nil)) == 1; got != test.want {
 			t.Errorf("%s: repaired is %v", test.name, got)
 		}
 	}

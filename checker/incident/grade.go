@@ -140,7 +140,7 @@ func (i *Incident) consequences(e *Evidence, overtaken bool) {
 		i.NoQuorum = false
 		i.note(e.Now, EventQuorumBack, "this node has quorum again")
 	}
-	active := e.Now.Sub(i.Warned) < badFor
+	active := e.Now.Sub(i.LastEvidence) < badFor
 	parts := active && !overtaken && !i.Usual(e.Now) && i.parted(e)
 	if len(i.Lost) > 0 || i.NoQuorum || parts {
 		i.noteEvidence(e.Now)

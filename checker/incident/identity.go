@@ -23,16 +23,16 @@ func (s *State) begin(e *Evidence, place Place, cause Cause, since time.Time) *I
 	}
 
 	i := Incident{
-		Key:      key,
-		Named:    place,
-		Place:    place,
-		Cause:    cause,
-		Since:    since,
-		Opened:   e.Now,
-		Warned:   e.Now,
-		Calm:     format.Seconds(policy.Calm),
-		Evidence: map[Cause]format.Seconds{},
-		Timeline: []Event{firstSign(since)},
+		Key:            key,
+		Named:          place,
+		Place:          place,
+		Cause:          cause,
+		Since:          since,
+		Opened:         e.Now,
+		LastEvidence:   e.Now,
+		RecoveryPeriod: format.Seconds(policy.MinRecoveryPeriod),
+		Evidence:       map[Cause]format.Seconds{},
+		Timeline:       []Event{firstSign(since)},
 	}
 	i.beginAfter(s.unmeasured)
 

@@ -23,8 +23,8 @@ func (s *State) isStale(now, evidence time.Time) bool {
 	return now.Sub(evidence) > activeFor
 }
 
-// Resting reports whether the fault of an open incident has ended, and all its evidence has faded.
-func (i *Incident) Resting() bool { return i.inactive }
+// Inactive reports whether the fault of an open incident has ended, and all its evidence has faded.
+func (i *Incident) Inactive() bool { return i.inactive }
 
 // Began returns when the fault last began: at Since, or when it recurred.
 func (i *Incident) Began() time.Time { return instants.Later(i.Since, i.Returned) }
@@ -48,7 +48,7 @@ func (i *Incident) ignores(f fault) bool {
 // reactivate makes an incident active again for a new fault. It keeps the costs so far, and clears the evidence.
 func (i *Incident) reactivate(now time.Time, place Place, cause Cause, since time.Time) {
 	i.causeBefore = i.Cause
-	i.Returned = instants.Later(since, i.Warned)
+	i.Returned = instants.Later(since, i.LastEvidence)
 	i.renewed = i.Returned
 	i.noteEvidence(now)
 
@@ -65,10 +65,10 @@ func (i *Incident) reactivate(now time.Time, place Place, cause Cause, since tim
 // reactivateFromPeer reactivates an incident if a peer reports that its fault has recurred. The next occurrence of an intermittent
 // fault does not count, because clearing the evidence would lose its cause.
 func (i *Incident) reactivateFromPeer(e *Evidence, t PeerIncident) {
-	back := i.inactive && e.after(t.Warned, i.Warned) && e.Now.Sub(t.Warned) < badFor
+	back := i.inactive && e.after(t.LastEvidence, i.LastEvidence) && e.Now.Sub(t.LastEvidence) < badFor
 	nextOccurrence := i.isIntermittent() && (t.Cause == i.Cause || t.Cause.IsStatistical())
 
 	if back && !nextOccurrence {
-		i.reactivate(e.Now, t.Named, t.Cause, t.Warned)
+		i.reactivate(e.Now, t.Named, t.Cause, t.LastEvidence)
 	}
 }

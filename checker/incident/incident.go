@@ -23,14 +23,14 @@ type Incident struct {
 	Severity Severity    `json:"severity"` // follows the level of its place; Info: the fault is only noted
 	Worst    Severity    `json:"worst"`    // since it opened
 
-	Since  time.Time      `json:"since"`          // first symptom
-	Opened time.Time      `json:"opened"`         // when it was first shown here
-	Ended  time.Time      `json:"ended,omitzero"` // zero: open
-	Calm   format.Seconds `json:"calm"`           // how long the fault must stay away before the incident ends
-	Warned time.Time      `json:"warned"`         // newest evidence that was at least a warning
-	Paged  time.Time      `json:"paged,omitzero"` // newest evidence of something critical
-	Bad    format.Seconds `json:"bad"`            // total time with evidence
-	Quiet  format.Seconds `json:"longest_quiet"`  // longest time between two pieces of evidence
+	Since          time.Time      `json:"since"`          // first symptom
+	Opened         time.Time      `json:"opened"`         // when it was first shown here
+	Ended          time.Time      `json:"ended,omitzero"` // zero: open
+	RecoveryPeriod format.Seconds `json:"calm"`           // how long the fault must stay away before the incident ends
+	LastEvidence   time.Time      `json:"warned"`         // newest evidence that was at least a warning
+	Paged          time.Time      `json:"paged,omitzero"` // newest evidence of something critical
+	Bad            format.Seconds `json:"bad"`            // total time with evidence
+	Quiet          format.Seconds `json:"longest_quiet"`  // longest time between two pieces of evidence
 
 	// Period is the time of the fault itself.
 	Period Period `json:"period,omitzero"`
@@ -60,8 +60,8 @@ type Incident struct {
 	// Removed is when its nodes or its link left corosync.conf, which ends it. It is zero if they have not.
 	Removed time.Time `json:"removed,omitzero"`
 
-	// Toll is zero unless the incident is the entry of an outage, which represents the outage in the history: see entry.go.
-	outage.Toll
+	// Impact is zero unless the incident is the entry of an outage, which represents the outage in the history: see entry.go.
+	outage.Impact
 
 	// FenceCause is nil unless a network fault has started a fencing countdown or got nodes fenced: see fence_cause.go.
 	FenceCause *FenceCause `json:"fence_cause,omitempty"`
@@ -133,7 +133,7 @@ type Incident struct {
 
 	seen           []Path    // its bad paths since the agent started, sorted
 	part           *Part     // what is broken, if that is less than its Place
-	symptomAt      time.Time // of its newest symptom; unlike Warned, costs and peers' incidents do not renew it
+	symptomAt      time.Time // of its newest symptom; unlike LastEvidence, costs and peers' incidents do not renew it
 	repeatedAt     time.Time // of its newest symptom that only repeats the last measurement
 	caused         time.Time // of its newest symptom, apart from links that knet has down because of another cause
 	stalled        time.Time // of its newest symptom of a stall

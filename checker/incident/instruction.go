@@ -57,13 +57,13 @@ type Instruction struct {
 	// Joined are the new members of ActionAwaitJoin, if the reporting node has seen them join.
 	Joined []model.NodeRef `json:"joined,omitempty"`
 
-	// Cure is a setting with which Corosync tolerates the fault until the action has ended it.
-	Cure *Mitigation `json:"cure,omitempty"`
+	// Mitigation is a setting with which Corosync tolerates the fault until the action has ended it.
+	Mitigation *Mitigation `json:"cure,omitempty"`
 
-	// Absent are the nodes that must be members again before corosync.conf may change. There is no Cure until then.
+	// Absent are the nodes that must be members again before corosync.conf may change. There is no Mitigation until then.
 	Absent []model.NodeRef `json:"absent,omitempty"`
 
-	// Measuring is true just after a change of corosync.conf. Cure is nil until the agent has measured the new setting.
+	// Measuring is true just after a change of corosync.conf. Mitigation is nil until the agent has measured the new setting.
 	Measuring bool `json:"measuring,omitempty"`
 
 	// Disarm says that the paths are too unreliable for HA, so that it is safer disarmed. HAVersion is then that of

@@ -232,7 +232,7 @@ func (s *State) takeRecord(i *Incident) placeRecord {
 
 	if len(record.Episodes) == 0 && i.shown() {
 		// The state file had the incident, but no record of its place. Without episodes the incident would end at once.
-		i.see(policy.At(i.Warned, policy.Cut, policy.Spare))
+		i.see(policy.At(i.LastEvidence, policy.Cut, policy.Spare))
 		if i.Severity == Critical {
 			i.see(policy.At(i.Paged, policy.Cut, policy.Paged))
 		}
@@ -300,9 +300,9 @@ func (i *Incident) followLevel(now time.Time, isEntry bool) {
 	}
 
 	i.Severity, i.Worst = severity, max(i.Worst, severity)
-	i.Calm = format.Seconds(v.Recurrence.Calm())
+	i.RecoveryPeriod = format.Seconds(v.Recurrence.RecoveryPeriod())
 	if severity == Critical {
-		i.Paged = cmp.Or(instants.Later(i.Paged, v.Urged), now)
+		i.Paged = cmp.Or(instants.Later(i.Paged, v.LastUrgent), now)
 	}
 }
 

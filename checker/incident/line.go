@@ -111,8 +111,8 @@ func (l *PersistentFault) Judged() bool { return l != nil && l.TokenLoss != nil 
 // Uneven reports whether the line is judged, and its loss keeps rising and falling. The line may be nil.
 func (l *PersistentFault) Uneven() bool { return l.Judged() && l.Peaks.Count > 0 }
 
-// Hurts reports whether the forecast is high enough for the level policy.Costly. l may be nil.
-func (l *PersistentFault) Hurts() bool { return l.Judged() && l.isCostly(false) }
+// CausesTokenTimeouts reports whether the forecast is high enough for the level policy.Costly. l may be nil.
+func (l *PersistentFault) CausesTokenTimeouts() bool { return l.Judged() && l.isCostly(false) }
 
 // Tolerated reports whether the forecast is low enough for that level to fall again. The two limits differ, so that the level does
 // not flap. l may be nil.

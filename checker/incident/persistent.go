@@ -51,7 +51,7 @@ func (s *State) assignFault(e *Evidence, line *PersistentFault) *Incident {
 	owner := cmp.Or(s.at(place), s.earlyIncidentOf(line, nil))
 	if owner == nil {
 		owner = s.begin(e, place, line.Cause, line.Since)
-		owner.Warned, owner.inactive = line.Since, true
+		owner.LastEvidence, owner.inactive = line.Since, true
 		owner.Evidence[line.Cause] = format.Seconds(time.Second)
 	}
 	if !owner.fits(line) {
@@ -164,7 +164,7 @@ func (i *Incident) followFault(now time.Time, before, forecast policy.Risk) {
 	if i.Steady || (i.HeldByPeer(now) && i.onPaths() && !i.Alarmed()) {
 		// A persistent fault produces no symptoms. Renew the evidence here, or the incident would become inactive while the fault
 		// lasts.
-		i.Warned, i.inactive = now, false
+		i.LastEvidence, i.inactive = now, false
 	}
 
 	// Replace the evidence, so that the first notification names the persistent cause. The first forecast explains the late packets
@@ -230,7 +230,7 @@ func (s *State) beginCut(e *Evidence, old Incident, since time.Time) *Incident {
 	case s.goesOn(e, &old, true):
 		if old.Alarm.Raised() && !old.Alarm.Starts[0].Before(since) {
 			// The alarm began with the cut, so the record of the persistent fault must not be blamed for it.
-			old.Toll, old.Worst, old.Paged, old.Split = outage.Toll{}, Warning, time.Time{}, time.Time{}
+			old.Impact, old.Worst, old.Paged, old.Split = outage.Impact{}, Warning, time.Time{}, time.Time{}
 		}
 		old.outlast(e)
 		s.Past = old.end(e.Now, s.Past)

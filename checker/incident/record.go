@@ -6,7 +6,7 @@ import (
 )
 
 // Record divides incidents by the state of their faults, not of their alerts: an incident is open until its fault is repaired, and
-// has the times of Span as Since and Warned. Incidents with an open alert come first.
+// has the times of Span as Since and LastEvidence. Incidents with an open alert come first.
 func Record(incidents, ended []Incident) (open, past []Incident) {
 	for _, i := range slices.Concat(incidents, ended) {
 		if i = Recorded(i); i.Ended.IsZero() {
@@ -27,7 +27,7 @@ func Recorded(i Incident) Incident {
 
 	i.Since, i.Opened = from, i.firstOpened()
 	if !i.Period.To.IsZero() {
-		i.Warned = to
+		i.LastEvidence = to
 	}
 	if i.Period.Lasts {
 		i.Ended, i.Severity = time.Time{}, Info

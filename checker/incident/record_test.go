@@ -184,7 +184,7 @@ func TestCutAfterStalls(t *testing.T) {
 	repaired := w.Now
 
 	// After the repair, the host reports its stalls again.
-	w.Peers = []PeerIncident{{By: 3, Named: Place{Side: []uint32{3}, Link: AllLinks}, Cause: Stall, Since: firstStall, Warned: w.Now}}
+	w.Peers = []PeerIncident{{By: 3, Named: Place{Side: []uint32{3}, Link: AllLinks}, Cause: Stall, Since: firstStall, LastEvidence: w.Now}}
 	w.pass(5 * time.Second)
 
 	w.expectRecord(t, "cut at 3", began, repaired)
@@ -243,11 +243,11 @@ func TestConditionEndsUnseen(t *testing.T) {
 
 // TestCutTakesOverOutage has a cut whose alarm an older incident of short delays has raised.
 func TestCutTakesOverOutage(t *testing.T) {
-	alarm := outage.Toll{Alarm: outage.Alarm{Starts: []time.Time{faultBegan.Add(3 * time.Second)}}}
+	alarm := outage.Impact{Alarm: outage.Alarm{Starts: []time.Time{faultBegan.Add(3 * time.Second)}}}
 
 	for lost, want := range map[period.Count]string{{}: "3", manyLost: "1-3"} {
 		open := Open{
-			{Key: "1-3", Cause: Delay, Since: faultBegan.Add(-5 * time.Minute), Toll: alarm, Period: Period{Loss: lost}},
+			{Key: "1-3", Cause: Delay, Since: faultBegan.Add(-5 * time.Minute), Impact: alarm, Period: Period{Loss: lost}},
 			{Key: "3", Cause: Cut, Since: faultBegan, Lost: []uint32{3}, PartOf: "1-3"},
 		}
 

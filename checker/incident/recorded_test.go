@@ -211,7 +211,7 @@ func (r *recording) play() {
 		for id, a := range r.agents {
 			x := bulletins[id]
 			for _, i := range a.state.Open {
-				x.incidents = append(x.incidents, PeerIncident{By: id, Named: i.Named, Cause: i.Cause, Since: i.Since, Warned: i.Warned, Paged: i.Paged, Calm: i.Calm.Duration()})
+				x.incidents = append(x.incidents, PeerIncident{By: id, Named: i.Named, Cause: i.Cause, Since: i.Since, LastEvidence: i.LastEvidence, Paged: i.Paged, RecoveryPeriod: i.RecoveryPeriod.Duration()})
 			}
 			past[id] = append(past[id], x)
 		}

@@ -58,7 +58,7 @@ func TestSwitchSeenLate(t *testing.T) {
 				s = State{At: faultBegan}
 			}
 			e.Symptoms, e.Costs = tt.symptoms, tt.costs
-			e.Peers = []PeerIncident{{By: 3, Named: siteSwitch, Cause: tt.symptoms[0].Cause, Since: faultBegan, Warned: e.Now}}
+			e.Peers = []PeerIncident{{By: 3, Named: siteSwitch, Cause: tt.symptoms[0].Cause, Since: faultBegan, LastEvidence: e.Now}}
 			if tt.later != 0 {
 				later := e.Peers[0]
 				later.Named, later.Since = Place{Side: []uint32{tt.later}, Link: AllLinks}, e.Now.Add(-12*time.Second)

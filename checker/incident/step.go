@@ -160,7 +160,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 			i.miss(next.unmeasured)
 			i.note(e.Now, EventUnmeasured, "this agent did not run for "+format.Rough(passed)+", as when its node reboots, and measured nothing")
 		}
-		i.inactive = next.isStale(e.Now, i.Warned)
+		i.inactive = next.isStale(e.Now, i.LastEvidence)
 		if i.shown() || !i.inactive || i.Unusual != nil {
 			// An incident that never became a warning is dropped once it is inactive.
 			next.Open = append(next.Open, i)

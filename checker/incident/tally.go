@@ -119,13 +119,13 @@ func reasonKind(c Cause) EventKind {
 // longer time as a pause.
 func (i *Incident) noteEvidence(now time.Time) {
 	i.inactive = false
-	if quiet := now.Sub(i.Warned); quiet > 0 {
+	if quiet := now.Sub(i.LastEvidence); quiet > 0 {
 		if quiet > 2*time.Second {
 			i.Quiet = max(i.Quiet, format.Seconds(quiet))
 		} else {
 			i.Bad += format.Seconds(quiet)
 		}
-		i.Warned = now
+		i.LastEvidence = now
 	}
 }
 
@@ -160,7 +160,7 @@ func (i *Incident) inherit(part Incident) {
 	for _, node := range part.counted {
 		i.counted = with(i.counted, node)
 	}
-	i.Join(part.Toll)
+	i.Join(part.Impact)
 	i.FenceCause = cmp.Or(i.FenceCause, part.FenceCause)
 	if !i.shown() && part.shown() {
 		i.Opened = part.Opened
@@ -176,7 +176,7 @@ func (i *Incident) inherit(part Incident) {
 	i.NoQuorum = i.NoQuorum || part.NoQuorum
 	i.Severity = max(i.Severity, part.Severity)
 	i.Worst = max(i.Worst, part.Worst)
-	i.Calm = max(i.Calm, part.Calm)
+	i.RecoveryPeriod = max(i.RecoveryPeriod, part.RecoveryPeriod)
 	i.Paged = instants.Later(i.Paged, part.Paged)
 }
 
@@ -196,7 +196,7 @@ func (i *Incident) absorb(part Incident) {
 	i.LongestStall = max(i.LongestStall, part.LongestStall)
 	i.Loss = max(i.Loss, part.Loss)
 	i.Bad = max(i.Bad, part.Bad)
-	i.Warned = instants.Later(i.Warned, part.Warned)
+	i.LastEvidence = instants.Later(i.LastEvidence, part.LastEvidence)
 	i.absorbPeriod(&part)
 	for _, span := range part.Unmeasured {
 		i.addUnmeasured(span)

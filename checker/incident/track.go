@@ -31,7 +31,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 
 		for _, b := range f.paths {
 			i := s.owner(e, f, b.Path)
-			if i != nil && (len(confirmed) > 0 || e.Now.Sub(i.Warned) <= activeFor) {
+			if i != nil && (len(confirmed) > 0 || e.Now.Sub(i.LastEvidence) <= activeFor) {
 				i.add(e, i.measured(e.Now, passed), b)
 			}
 		}
@@ -169,7 +169,7 @@ func (s *State) predecessor(e *Evidence, f fault, all []fault) *Incident {
 
 		taken := slices.ContainsFunc(all, func(o fault) bool { return o.kind != unlinked && o.place.Key() == i.Place.Key() })
 		shares := slices.ContainsFunc(f.paths, func(b *badPath) bool { return i.Place.crosses(b.Path) })
-		active := e.Now.Sub(i.Warned) < badFor
+		active := e.Now.Sub(i.LastEvidence) < badFor
 		together := i.beganWith(f.since, f.kind != silent)
 		if taken || !shares || !active || !together || !i.onPaths() {
 			continue

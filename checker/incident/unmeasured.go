@@ -22,7 +22,7 @@ func (i *Incident) miss(unmeasured policy.Span) {
 	i.addUnmeasured(unmeasured)
 
 	length := unmeasured.To.Sub(unmeasured.From)
-	i.Warned = i.Warned.Add(length)
+	i.LastEvidence = i.LastEvidence.Add(length)
 	if !i.Paged.IsZero() {
 		i.Paged = i.Paged.Add(length)
 	}

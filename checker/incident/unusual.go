@@ -115,7 +115,7 @@ func (s *State) placeUnusual(e *Evidence) {
 
 		i.Unusual, i.pastUnusual = nil, i.Unusual
 		if i.Cause.IsLossOrDelay() {
-			i.Warned = e.Now
+			i.LastEvidence = e.Now
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (s *State) ownerOf(e *Evidence, u unusualPlace) *Incident {
 	}
 
 	i := s.begin(e, u.place, Delay, u.rise.Since)
-	i.Warned, i.inactive = u.rise.Since, true
+	i.LastEvidence, i.inactive = u.rise.Since, true
 
 	return i
 }

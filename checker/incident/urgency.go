@@ -76,7 +76,7 @@ func (m Moment) Quiet(i *Incident) time.Duration {
 		return 0
 	}
 
-	if since := m.Now.Sub(i.Warned); since >= lasts && !i.Warned.IsZero() {
+	if since := m.Now.Sub(i.LastEvidence); since >= lasts && !i.LastEvidence.IsZero() {
 		return since.Truncate(time.Second)
 	}
 

@@ -21,7 +21,7 @@ func FuzzBulletin(f *testing.F) {
 		Corosync: true, Members: math.MaxInt16, Interval: long, Token: long, Pause: long, ConfigVersion: math.MaxUint64,
 		Paths:     []mesh.Path{{Node: 3, State: mesh.Down, Gap: long, SilentFor: long, LossRatio: 1}, {Node: 99, Link: 7}},
 		Troubles:  []mesh.Trouble{{Node: 3, Cause: word}, {Node: 99, Link: word}},
-		Incidents: []mesh.Incident{{Side: []uint32{4, 5, 99}, Link: 200, Cause: word, Age: long, Calm: long}, {Host: true}},
+		Incidents: []mesh.Incident{{Side: []uint32{4, 5, 99}, Link: 200, Cause: word, Age: long, RecoveryPeriod: long}, {Host: true}},
 		Device:    mesh.Device{Known: true, Daemon: word, Path: word, Reaches: word, Vote: word, Problem: word, ProblemFor: long},
 		Watchdog:  mesh.Watchdog{Known: true, Armed: 3, Counting: 1, Cause: word, Timed: true, Deadline: -long, ResetAgo: long},
 	}))

@@ -28,7 +28,7 @@ func buildReport(
 	shared := sharedParts{
 		cluster: prev.cluster.next(f),
 		windows: nextWindows(f, prev.windows),
-		mesh:    prev.mesh.next(f, slices.ContainsFunc(incidents.Open, func(i checker.Incident) bool { return i.Severity >= checker.Warning || !i.Resting() })),
+		mesh:    prev.mesh.next(f, slices.ContainsFunc(incidents.Open, func(i checker.Incident) bool { return i.Severity >= checker.Warning || !i.Inactive() })),
 		past:    prev.past.next(incidents.Past, conditions.Past),
 	}
 

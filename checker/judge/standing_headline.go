@@ -76,7 +76,7 @@ func (s *situation) guestsDownHeadline() facts.Headline {
 }
 
 func (s *situation) endedHeadline() facts.Headline {
-	ago := format.Whole(max(time.Second, s.Ago(s.ended.Warned)))
+	ago := format.Whole(max(time.Second, s.Ago(s.ended.LastEvidence)))
 
 	return facts.HeadlineOf("the fault ended %s ago", ago).So(remainingFaults(&s.Standing))
 }

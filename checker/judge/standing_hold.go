@@ -114,7 +114,7 @@ var generalActions = slices.Concat(reconnecting, []incident.Action{
 // command, a change of the configuration or of HA, or the claim that a link is down or that a silent node still runs.
 func isGeneral(in incident.Instruction) bool {
 	timed := in.Deadline != nil || len(in.Saves) > 0
-	changesCluster := len(in.Command) > 0 || in.Cure != nil || in.Disarm
+	changesCluster := len(in.Command) > 0 || in.Mitigation != nil || in.Disarm
 	claims := len(in.Down) > 0 || len(in.Running) > 0
 
 	return slices.Contains(generalActions, in.Action) && !timed && !changesCluster && !claims

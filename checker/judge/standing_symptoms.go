@@ -101,7 +101,7 @@ func (s *situation) noteCourse(i *checker.Incident) {
 		s.lasting = cmp.Or(s.lasting, i)
 	case lasts, i.Tolerated: // A fault that Corosync only tolerates has not ended.
 		s.eased = cmp.Or(s.eased, i)
-	case s.ended == nil || s.ended.Kind == policy.Unstable || (i.Kind != policy.Unstable && i.Warned.After(s.ended.Warned)):
+	case s.ended == nil || s.ended.Kind == policy.Unstable || (i.Kind != policy.Unstable && i.LastEvidence.After(s.ended.LastEvidence)):
 		// Keep the fault that ended last. The incident of an unstable cluster stays open long after the last fault, so any other
 		// incident says better when that ended.
 		s.ended = i
@@ -114,7 +114,7 @@ func (s *situation) stillLoses(i *checker.Incident) bool {
 	v := &i.Verdict
 	unjudged := !i.Line.Judged() && v.Tuned.Before(v.Recurrence.First)
 
-	return v.Level == policy.Costly && i.Cause == incident.Loss && unjudged && s.Within(i.Warned, facts.EvidenceFor)
+	return v.Level == policy.Costly && i.Cause == incident.Loss && unjudged && s.Within(i.LastEvidence, facts.EvidenceFor)
 }
 
 // forecast returns the finding that predicts token timeouts without a persistent fault to explain them, or nil. A forecast with a

@@ -45,7 +45,7 @@ func (s *State) toClockOf(now time.Time) func(time.Time) time.Time {
 	// Later times remain if the clock was set back while the agent ran. They keep their distances too.
 	latest := written
 	for _, i := range s.allIncidents() {
-		latest = slices.MaxFunc([]time.Time{latest, i.Opened, i.Warned, i.Ended}, time.Time.Compare)
+		latest = slices.MaxFunc([]time.Time{latest, i.Opened, i.LastEvidence, i.Ended}, time.Time.Compare)
 	}
 
 	return func(t time.Time) time.Time {

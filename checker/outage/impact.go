@@ -7,9 +7,9 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
-// Toll is what an outage has done to the cluster. The incident that represents the outage in the history stores it. In all other
+// Impact is what an outage has done to the cluster. The incident that represents the outage in the history stores it. In all other
 // incidents it is zero.
-type Toll struct {
+type Impact struct {
 	Alarm  Alarm   `json:"alarm,omitzero"`
 	Result Result  `json:"result,omitzero"`
 	Resets []Reset `json:"resets,omitempty"` // countdowns of watchdogs, and what came of them; oldest first
@@ -62,15 +62,15 @@ func (a Alarm) After(o *Outage) Alarm {
 }
 
 // Counting reports whether one of the countdowns runs.
-func (t *Toll) Counting() bool {
+func (t *Impact) Counting() bool {
 	return slices.ContainsFunc(t.Resets, func(r Reset) bool { return r.Running() })
 }
 
-// Has reports whether the Toll has a countdown.
-func (t *Toll) Has(r *Reset) bool { return slices.ContainsFunc(t.Resets, r.SameAs) }
+// Has reports whether the Impact has a countdown.
+func (t *Impact) Has(r *Reset) bool { return slices.ContainsFunc(t.Resets, r.SameAs) }
 
 // Put stores the present state of a countdown. It returns the state before, which is zero for a new one.
-func (t *Toll) Put(r Reset) (before Reset) {
+func (t *Impact) Put(r Reset) (before Reset) {
 	t.Resets = slices.Clone(t.Resets)
 	if k := slices.IndexFunc(t.Resets, r.SameAs); k >= 0 {
 		before, t.Resets[k] = t.Resets[k], r
@@ -81,8 +81,8 @@ func (t *Toll) Put(r Reset) (before Reset) {
 	return before
 }
 
-// Join adds the Toll of an incident that has turned out to be the same fault.
-func (t *Toll) Join(other Toll) {
+// Join adds the Impact of an incident that has turned out to be the same fault.
+func (t *Impact) Join(other Impact) {
 	t.Resets = slices.Concat(t.Resets, other.Resets)
 	if other.Result.At.After(t.Result.At) {
 		t.Result = other.Result

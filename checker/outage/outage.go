@@ -66,8 +66,8 @@ type Input struct {
 	Now    time.Time
 	Danger Danger
 
-	// Toll has the present fencing countdowns and the quorum result of this side.
-	Toll *Toll
+	// Impact has the present fencing countdowns and the quorum result of this side.
+	Impact *Impact
 
 	// Cause is what explains the danger.
 	Cause Cause
@@ -102,7 +102,7 @@ func (o *Outage) Lasts() bool { return o.Open() && !o.stable }
 
 // Begin returns an outage for a danger that has a threat. Its first Step gives it a phase.
 func Begin(now time.Time, d *Danger) Outage {
-	if since := d.newest(); now.Sub(since) > policy.Calm && !d.Has(Countdown) {
+	if since := d.newest(); now.Sub(since) > policy.MinRecoveryPeriod && !d.Has(Countdown) {
 		// All threats are old: a later outage has only interrupted this one. Keep the old start, or the threats would be reported as
 		// new.
 		return Outage{Since: since}
@@ -115,7 +115,7 @@ func Begin(now time.Time, d *Danger) Outage {
 // keep its outage open. A fault of the other nodes in that time needs its own cause, its own list of fenced nodes and its own
 // all-clear.
 func (o *Outage) Superseded(now time.Time, d *Danger) bool {
-	fresh := func(t Threat) bool { return t.Since.After(o.At.Add(policy.Calm)) }
+	fresh := func(t Threat) bool { return t.Since.After(o.At.Add(policy.MinRecoveryPeriod)) }
 	lasting := func(t Threat) bool { return t.Kind != Lost && !fresh(t) }
 	onlyLacksNodes := o.Phase.Bad() && o.Phase != PhaseUnstable && d.Has(Lost) && !awaits(o.Fences) && !d.Repaired
 
@@ -168,7 +168,7 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	}
 
 	busy := instants.Later(cmp.Or(o.Threatened, o.Last), o.Restarted)
-	o.stable = in.Now.Sub(busy) >= policy.Calm && !awaits(o.Fences) && !alarms.Unstable()
+	o.stable = in.Now.Sub(busy) >= policy.MinRecoveryPeriod && !awaits(o.Fences) && !alarms.Unstable()
 
 	return o, alarms
 }
@@ -181,7 +181,7 @@ func (o *Outage) own(in *Input) []Threat {
 	}
 
 	return slices.DeleteFunc(slices.Clone(in.Danger.Threats), func(t Threat) bool {
-		return t.Kind == Lost && t.Since.Before(o.Since.Add(-policy.Calm))
+		return t.Kind == Lost && t.Since.Before(o.Since.Add(-policy.MinRecoveryPeriod))
 	})
 }
 

@@ -33,7 +33,7 @@ type course struct {
 // news plays a course, and returns each piece of news with its second.
 func (c course) news() string {
 	var o Outage
-	var toll Toll
+	var toll Impact
 	var alarms policy.Alarms
 	var all []string
 
@@ -58,8 +58,8 @@ func (c course) news() string {
 	return strings.Join(all, ", ")
 }
 
-func (c course) input(second int, toll *Toll) Input {
-	in := Input{Now: at(second), Toll: toll, Cause: c.cause, Unjudged: second < c.unjudged}
+func (c course) input(second int, toll *Impact) Input {
+	in := Input{Now: at(second), Impact: toll, Cause: c.cause, Unjudged: second < c.unjudged}
 	d := &in.Danger
 
 	for _, s := range c.threats {
@@ -143,7 +143,7 @@ func TestNews(t *testing.T) {
 func TestResumedOutageIsNoNews(t *testing.T) {
 	d := Danger{Threats: []Threat{{Kind: Lost, Node: 3, Since: at(10)}}, Decided: true}
 
-	o, _ := Begin(at(500), &d).Step(Input{Now: at(500), Danger: d, Toll: &Toll{}, Cause: Cause{Since: at(5)}}, policy.Alarms{})
+	o, _ := Begin(at(500), &d).Step(Input{Now: at(500), Danger: d, Impact: &Impact{}, Cause: Cause{Since: at(5)}}, policy.Alarms{})
 	if o.Phase != PhaseSplit || !o.At.Equal(at(10)) {
 		t.Errorf("%v at %v", o.Phase, o.At)
 	}

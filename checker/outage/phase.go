@@ -38,9 +38,9 @@ func (p *Phase) UnmarshalText(b []byte) error {
 	return nil
 }
 
-// StandsFor reports whether a notification in this phase makes a later update unnecessary. Each node counts its own alarms, and
+// Covers reports whether a notification in this phase makes a later update unnecessary. Each node counts its own alarms, and
 // finds at a different time that the cluster is unstable. Without this rule, each node would send its own sequence of updates.
-func (p Phase) StandsFor(update Phase, d Detail) bool {
+func (p Phase) Covers(update Phase, d Detail) bool {
 	switch p {
 	case PhaseUnstable:
 		return (update != NoPhase && update <= p && !d.Lasting) || update == PhaseRecovered

@@ -18,9 +18,9 @@ type Result struct {
 	// At is when Fate last changed, or the side lost a node. A notification from before that time does not cover the result.
 	At time.Time `json:"at,omitzero"`
 
-	// NewsTo are the ids of the nodes of Side for which this result is a change, so that any of them may send it. The others have
+	// ChangedFor are the ids of the nodes of Side for which this result is a change, so that any of them may send it. The others have
 	// joined from a side that already had the same Fate. It is empty if that is unknown.
-	NewsTo []uint32 `json:"-"`
+	ChangedFor []uint32 `json:"-"`
 
 	// Stopped are the nodes that were without quorum at some time, and StoppedFor is for how long any of them was.
 	Stopped    []model.NodeRef `json:"stopped,omitempty"`

@@ -33,7 +33,7 @@ type Detail struct {
 	// Expected says that the update is no worse than the previous notification predicted, so that it need not page.
 	Expected bool
 
-	// Lasting says that the update is sent even after a notification that normally covers its phase: see Phase.StandsFor.
+	// Lasting says that the update is sent even after a notification that normally covers its phase: see Phase.Covers.
 	Lasting bool
 
 	// Counting is the node whose fencing countdown the update reports, or 0.
@@ -73,8 +73,8 @@ type history struct {
 	decided time.Time
 }
 
-// ToldLastLink reports whether PhaseLastLink has been announced since the last all-clear.
-func (o *Outage) ToldLastLink() bool { return o.notifiedLastLink }
+// NotifiedLastLink reports whether PhaseLastLink has been announced since the last all-clear.
+func (o *Outage) NotifiedLastLink() bool { return o.notifiedLastLink }
 
 // enter records an update, which package alerts then sends.
 func (o *Outage) enter(in *Input, phase Phase, at time.Time, d Detail) {
@@ -129,7 +129,7 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	case forced != nil:
 		// Somebody has forced quorum, which risks a split brain and outranks every other threat. The result for this side may arrive
 		// a moment later. Wait for it briefly, so that one notification has both.
-		hasResult := in.Toll.Result.Fate == ResultForced || in.Now.Sub(forced.Since) >= policy.ResultFirst
+		hasResult := in.Impact.Result.Fate == ResultForced || in.Now.Sub(forced.Since) >= policy.ResultFirst
 		if first || (forced.Since.After(o.lastUpdate) && hasResult && !in.Starting) {
 			o.enter(in, PhaseSplit, at, Detail{Lasting: true, Result: true})
 		}
@@ -144,7 +144,7 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 	case unstable && !o.notifiedUnstable && !o.notifiedLastLink && (first || o.Phase < PhaseUnstable):
 		// Alarms keep recurring. Say so once, unless a worse phase has been announced, instead of paging for each alarm.
 		o.enter(in, PhaseUnstable, at, Detail{})
-	case first && d.Decided && (!in.Toll.Result.At.Before(in.Now) || at.Before(in.Now)):
+	case first && d.Decided && (!in.Impact.Result.At.Before(in.Now) || at.Before(in.Now)):
 		// Corosync has already decided when the alarm begins, so skip the prediction and report the result.
 		o.enter(in, PhaseSplit, at, Detail{Result: true})
 	case first:
@@ -157,7 +157,7 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 		// After a repair the remaining threats are about to end. After a start of the agent, old threats only look new.
 	case o.hasResult(in) && (!throttled || (corrects && !onLastLink)):
 		// Corosync has decided. The result pages again only if this side has lost quorum and no notification predicted that.
-		surprise := in.Toll.Result.Fate == ResultStopped && !o.Foreseen
+		surprise := in.Impact.Result.Fate == ResultStopped && !o.Foreseen
 		o.enter(in, PhaseSplit, in.Now, Detail{Result: true, Expected: !surprise})
 	default:
 		o.followNewThreats(in, throttled, onLastLink)
@@ -189,7 +189,7 @@ func (o *Outage) timeOfFirst(in *Input) time.Time {
 // hasResult reports whether this side has a quorum result that no update has reported. A ring that does not settle is not such a
 // result, because the first page said as much, unless this side has lost quorum because of it.
 func (o *Outage) hasResult(in *Input) bool {
-	if r := &in.Toll.Result; r.At.After(o.lastUpdate) {
+	if r := &in.Impact.Result; r.At.After(o.lastUpdate) {
 		return in.Danger.Decided || (r.Fate == ResultStopped && in.Danger.Has(NoQuorum))
 	}
 
@@ -259,7 +259,7 @@ func (o *Outage) isDue(in *Input, t Threat, throttled, onLastLink bool) bool {
 		return !throttled && (o.Phase != PhaseDanger || apart)
 	case t.Kind == Lost:
 		// A node that left because it was fenced is covered by the notification about the fencing.
-		return lasts && !slices.ContainsFunc(o.Fences, func(r Reset) bool { return r.Node == t.Node && r.At.After(t.Since.Add(-policy.Calm)) })
+		return lasts && !slices.ContainsFunc(o.Fences, func(r Reset) bool { return r.Node == t.Node && r.At.After(t.Since.Add(-policy.MinRecoveryPeriod)) })
 	}
 
 	return t.Kind == NoQuorum && lasts
@@ -285,9 +285,9 @@ func (o *Outage) followFences(in *Input) {
 	waited := awaits(o.Fences)
 
 	o.Fences, o.fencing = slices.Clone(o.Fences), false
-	for _, r := range in.Toll.Resets {
+	for _, r := range in.Impact.Resets {
 		o.Fences = slices.DeleteFunc(o.Fences, r.SameAs)
-		if r.Fenced() && !r.At.Before(o.Since.Add(-policy.Calm)) {
+		if r.Fenced() && !r.At.Before(o.Since.Add(-policy.MinRecoveryPeriod)) {
 			o.Fences = append(o.Fences, r)
 		}
 		o.fencing = o.fencing || (r.Running() && r.At.Sub(in.Now).Abs() < policy.FencesTogether)

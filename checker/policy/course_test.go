@@ -47,7 +47,7 @@ type event struct {
 func (c course) play() (changes []string) {
 	var end time.Duration
 	for _, e := range c.events {
-		end = max(end, e.to+LongestCalm+TokenCounts)
+		end = max(end, e.to+MaxRecoveryPeriod+TokenCounts)
 	}
 
 	var record Record

@@ -87,8 +87,8 @@ type Assessment struct {
 	// Repaired is a copy of Input.Repaired. No level is active then.
 	Repaired bool `json:"-"`
 
-	// Urged is when the place last had a reason to be urgent, and Endangered when that reason was an alarm.
-	Urged      time.Time `json:"-"`
+	// LastUrgent is when the place last had a reason to be urgent, and Endangered when that reason was an alarm.
+	LastUrgent time.Time `json:"-"`
 	Endangered time.Time `json:"-"`
 }
 
@@ -105,7 +105,7 @@ func (v *Assessment) LossIsOver(now time.Time) bool {
 		return true
 	}
 
-	return v.Kind == Loss && v.Seen.Count > 0 && v.Seen.Count < Recurs && now.Sub(v.Seen.Last) >= Calm/2 && !v.CostlyGaps
+	return v.Kind == Loss && v.Seen.Count > 0 && v.Seen.Count < Recurs && now.Sub(v.Seen.Last) >= MinRecoveryPeriod/2 && !v.CostlyGaps
 }
 
 // Occurrences returns how often the fault has come. One occurrence may raise the level several times.

@@ -30,8 +30,8 @@ const (
 	// retransmit timeout.
 	FullQueue = 0.05
 
-	// QueueStands is how long harmless congestion must last to count. Chosen: most transfers have ended by then.
-	QueueStands = 15 * time.Second
+	// CongestionAfter is how long harmless congestion must last to count. Chosen: most transfers have ended by then.
+	CongestionAfter = 15 * time.Second
 
 	// Stalled is the shortest stall that counts, as a share of the token timeout. Measured: a shorter stall causes no token timeout.
 	Stalled = 0.5
@@ -118,12 +118,12 @@ const (
 
 // When a level falls.
 const (
-	// Calm is the shortest recovery period. Chosen: HA needs that long to settle.
-	Calm = time.Minute
+	// MinRecoveryPeriod is the shortest recovery period. Chosen: HA needs that long to settle.
+	MinRecoveryPeriod = time.Minute
 
-	// LongestCalm is the longest recovery period, and how long episodes are remembered. Chosen: replications and backups recur
+	// MaxRecoveryPeriod is the longest recovery period, and how long episodes are remembered. Chosen: replications and backups recur
 	// within that time.
-	LongestCalm = time.Hour
+	MaxRecoveryPeriod = time.Hour
 
 	// Recurs is the number of episodes after which another is expected. Chosen: two may be planned work.
 	Recurs = 3
@@ -231,9 +231,9 @@ const (
 	// ListenFor is how long an agent waits to learn what the others have sent, after its start or a stall. Derived: three bulletins.
 	ListenFor = 3 * time.Second
 
-	// StoodStill is the time between two updates of the ledger that counts as such a stall. Chosen: updates come several times a
+	// AgentStall is the time between two updates of the ledger that counts as such a stall. Chosen: updates come several times a
 	// second.
-	StoodStill = 1500 * time.Millisecond
+	AgentStall = 1500 * time.Millisecond
 
 	// StepIn is how long an agent waits for each agent ahead of it before it takes over. Derived: a call and three bulletins.
 	StepIn = 3 * time.Second

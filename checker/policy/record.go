@@ -16,8 +16,8 @@ type Record struct {
 	// Tuned is when Corosync last got other timers.
 	Tuned time.Time `json:"tuned,omitzero"`
 
-	// Told is the upper end of the forecast that first made the place costly. A far worse forecast makes it urgent.
-	Told float64 `json:"told,omitempty"`
+	// NotifiedRate is the upper end of the forecast that first made the place costly. A far worse forecast makes it urgent.
+	NotifiedRate float64 `json:"told,omitempty"`
 
 	// Rising is since when the predicted rate has been urgent.
 	Rising time.Time `json:"rising,omitzero"`
@@ -55,7 +55,7 @@ type Input struct {
 
 // Step adds the episodes of an instant, and returns the assessment.
 func (r Record) Step(in Input) (Record, Assessment) {
-	r.Episodes = slices.DeleteFunc(slices.Clone(r.Episodes), func(e Episode) bool { return in.Now.Sub(e.To) > 2*LongestCalm })
+	r.Episodes = slices.DeleteFunc(slices.Clone(r.Episodes), func(e Episode) bool { return in.Now.Sub(e.To) > 2*MaxRecoveryPeriod })
 	if in.Repaired {
 		in.Forecast, in.Outlook, in.Loss = Risk{}, Risk{}, Count{}
 		in.Episodes = slices.DeleteFunc(slices.Clone(in.Episodes), func(e Episode) bool { return (e.Kind == Loss || e.Kind == Wait) && e.Cost != Token })
@@ -76,7 +76,7 @@ func (r Record) Step(in Input) (Record, Assessment) {
 
 	r.judge(in.Now, &v)
 	if v.Level < Costly {
-		r.Told = 0
+		r.NotifiedRate = 0
 	}
 
 	return r, v
@@ -115,7 +115,7 @@ func (r *Record) weighForecast(in *Input) bool {
 	e := At(in.Now, in.Kind, weeklyTokens)
 	e.From = cmp.Or(predicted.Since, in.Now)
 	r.Episodes = r.Episodes.add(e)
-	r.Told = cmp.Or(r.Told, in.Forecast.High)
+	r.NotifiedRate = cmp.Or(r.NotifiedRate, in.Forecast.High)
 
 	return in.Forecast.Known()
 }
@@ -129,7 +129,7 @@ func (r *Record) weighUrgency(in *Input, risk Risk) {
 
 	before := !r.Rising.IsZero() && r.lasts(in.Now, manyTokens)
 	often := in.Outlook.Reaches(in.Now, EveryMinute, before) || in.Forecast.Reaches(in.Now, EveryMinute, before)
-	worse := r.Told > 0 && in.Forecast.Reaches(in.Now, WorseBy*r.Told, before)
+	worse := r.NotifiedRate > 0 && in.Forecast.Reaches(in.Now, WorseBy*r.NotifiedRate, before)
 	if !often && !worse {
 		r.Rising = time.Time{}
 		return
@@ -173,7 +173,7 @@ func (r *Record) judge(now time.Time, v *Assessment) {
 			v.Largest = max(v.Largest, e.Size)
 		}
 		if e.Cost.level() == Urgent {
-			v.Urged = instants.Later(v.Urged, e.To)
+			v.LastUrgent = instants.Later(v.LastUrgent, e.To)
 		}
 		if e.Cost == Member {
 			v.Endangered = instants.Later(v.Endangered, e.To)
@@ -222,7 +222,7 @@ func (r *Record) raising(now time.Time, level Level) (series Series, present boo
 		present = present || span.To.Equal(now) || (kind != Cut && now.Sub(span.To) < Apart)
 	}
 
-	if now.Sub(beforeTuning.To) < Calm {
+	if now.Sub(beforeTuning.To) < MinRecoveryPeriod {
 		series = append(series, beforeTuning)
 	}
 
@@ -243,7 +243,7 @@ func (r *Record) counts(now time.Time, e *Episode) (Span, Kind) {
 
 	until := instants.Earlier(e.To.Add(TokenCounts), now)
 	if !kind.brief() {
-		faultSeen := r.Episodes.last(func(o *Episode) bool { return o.Kind == kind && o.From.Sub(e.To) < Calm })
+		faultSeen := r.Episodes.last(func(o *Episode) bool { return o.Kind == kind && o.From.Sub(e.To) < MinRecoveryPeriod })
 		until = instants.Earlier(until, instants.Later(faultSeen, e.To))
 	}
 
@@ -264,7 +264,7 @@ func (r Record) Seen(kind Kind) Recurrence {
 
 // Retuned returns the record after Corosync's timers have changed. The level is then determined anew.
 func (r Record) Retuned(now time.Time) Record {
-	r.Tuned, r.Told, r.Rising = now, 0, time.Time{}
+	r.Tuned, r.NotifiedRate, r.Rising = now, 0, time.Time{}
 
 	return r
 }
@@ -283,7 +283,7 @@ func (r Record) TakeSince(since time.Time, o Record) (joined, rest Record) {
 			r.Episodes = r.Episodes.add(e)
 		}
 	}
-	r.Tuned, r.Told = instants.Later(r.Tuned, o.Tuned), max(r.Told, o.Told)
+	r.Tuned, r.NotifiedRate = instants.Later(r.Tuned, o.Tuned), max(r.NotifiedRate, o.NotifiedRate)
 	r.Rising, r.LastSpare = cmp.Or(r.Rising, o.Rising), cmp.Or(r.LastSpare, o.LastSpare)
 
 	return r, Record{Episodes: slices.DeleteFunc(slices.Clone(o.Episodes), moves), Tuned: o.Tuned}
@@ -307,5 +307,5 @@ func (r Record) Skipped(d time.Duration) Record {
 
 // Forgotten reports whether the record no longer matters.
 func (r Record) Forgotten(now time.Time) bool {
-	return !slices.ContainsFunc(r.Episodes, func(e Episode) bool { return now.Sub(e.To) <= LongestCalm+TokenCounts })
+	return !slices.ContainsFunc(r.Episodes, func(e Episode) bool { return now.Sub(e.To) <= MaxRecoveryPeriod+TokenCounts })
 }

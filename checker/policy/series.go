@@ -29,7 +29,7 @@ const maxSpans = 64
 
 // With returns the series with one more time, and without those that are forgotten by then.
 func (s Series) With(at time.Time) Series {
-	kept := slices.DeleteFunc(slices.Clone(s), func(o Span) bool { return at.Sub(o.To) > LongestCalm })
+	kept := slices.DeleteFunc(slices.Clone(s), func(o Span) bool { return at.Sub(o.To) > MaxRecoveryPeriod })
 
 	return append(kept[max(0, len(kept)+1-maxSpans):], Span{at, at})
 }
@@ -51,7 +51,7 @@ type Recurrence struct {
 	LongestPause format.Seconds `json:"longest_pause,omitempty"`
 }
 
-// Recurrence is the only rule for recurrence. A pause of more than LongestCalm starts the count again.
+// Recurrence is the only rule for recurrence. A pause of more than MaxRecoveryPeriod starts the count again.
 func (s Series) Recurrence() Recurrence {
 	byBeginning := func(a, b Span) int { return a.From.Compare(b.From) }
 	if !slices.IsSortedFunc(s, byBeginning) {
@@ -61,10 +61,10 @@ func (s Series) Recurrence() Recurrence {
 	var c Recurrence
 	for _, span := range s {
 		switch pause := span.From.Sub(c.Last); {
-		case c.Count == 0, pause > LongestCalm:
+		case c.Count == 0, pause > MaxRecoveryPeriod:
 			c = Recurrence{Count: 1, First: span.From, Began: span.From, Returned: span.From}
 		case pause >= Apart:
-			if pause >= c.Calm() {
+			if pause >= c.RecoveryPeriod() {
 				c.Returned = span.From
 			}
 			c.Count++
@@ -77,16 +77,20 @@ func (s Series) Recurrence() Recurrence {
 	return c
 }
 
-// CalmAfter returns the recovery period of a fault: twice its longest pause so far, within limits.
-func CalmAfter(longestPause time.Duration) time.Duration {
-	return min(max(2*longestPause, Calm), LongestCalm)
+// RecoveryPeriodAfter returns the recovery period of a fault: twice its longest pause so far, within limits.
+func RecoveryPeriodAfter(longestPause time.Duration) time.Duration {
+	return min(max(2*longestPause, MinRecoveryPeriod), MaxRecoveryPeriod)
 }
 
-// Calm returns how long the fault must be absent before it has ended.
-func (c Recurrence) Calm() time.Duration { return CalmAfter(c.LongestPause.Duration()) }
+// RecoveryPeriod returns how long the fault must be absent before it has ended.
+func (c Recurrence) RecoveryPeriod() time.Duration {
+	return RecoveryPeriodAfter(c.LongestPause.Duration())
+}
 
 // Ended reports whether the fault has been absent for its recovery period, or has never occurred.
-func (c Recurrence) Ended(now time.Time) bool { return c.Count == 0 || now.Sub(c.Last) >= c.Calm() }
+func (c Recurrence) Ended(now time.Time) bool {
+	return c.Count == 0 || now.Sub(c.Last) >= c.RecoveryPeriod()
+}
 
 // Recurs reports whether the fault is expected to occur again.
 func (c Recurrence) Recurs(now time.Time) bool { return c.Count >= Recurs && !c.Ended(now) }

@@ -59,7 +59,7 @@ func TestThirdAlarmIsUnstable(t *testing.T) {
 		stream(seed, func(now time.Time, random *rand.Rand) {
 			was := alarms.Unstable()
 			if alarms = alarms.Step(now, newest); was && !alarms.Unstable() {
-				if now.Sub(newest) < Calm {
+				if now.Sub(newest) < MinRecoveryPeriod {
 					t.Fatalf("seed %d: stable %v after an alarm", seed, now.Sub(newest))
 				}
 				was, raised = false, nil
@@ -103,7 +103,7 @@ func TestLevelsOfRandomEpisodes(t *testing.T) {
 			record, v = record.Step(Input{Now: now, Kind: e.Kind, Episodes: []Episode{e}})
 
 			for level, at := range last {
-				if now.Sub(at) < Calm && v.Level < Level(level) {
+				if now.Sub(at) < MinRecoveryPeriod && v.Level < Level(level) {
 					t.Fatalf("seed %d: %v, %v after an episode that was %v", seed, v.Level, now.Sub(at), Level(level))
 				}
 			}
@@ -112,7 +112,7 @@ func TestLevelsOfRandomEpisodes(t *testing.T) {
 			}
 		})
 
-		later := end.Add(TokenCounts + LongestCalm + time.Second)
+		later := end.Add(TokenCounts + MaxRecoveryPeriod + time.Second)
 		if record, v := record.Step(Input{Now: later}); v.Level != Noted || !record.Forgotten(later) {
 			t.Errorf("seed %d: %v long after the last episode", seed, v.Level)
 		}

@@ -225,7 +225,7 @@ func (s *State) checkMargin() Check {
 func (s *State) justRecovered() bool {
 	r := s.report
 	explains := func(i *checker.Incident) bool {
-		return (i.Worst == checker.Critical || i.Cause == incident.Cut) && r.At.Sub(i.Warned) < 11*time.Minute
+		return (i.Worst == checker.Critical || i.Cause == incident.Cut) && r.At.Sub(i.LastEvidence) < 11*time.Minute
 	}
 
 	return len(r.Incidents) == 0 && slices.ContainsFunc(incident.Repaired(r.At, nil, r.Past), explains)

@@ -59,7 +59,7 @@ func (s *linkStates) places(l int) []incident.Place {
 	for k := range s.r.Incidents {
 		i := &s.r.Incidents[k]
 		onLink := i.Place.Link == incident.AllLinks || i.Place.Link == s.Links[l]
-		if onLink && !i.Traits().Condition && !i.Place.Host && s.r.At.Sub(i.Warned) < renewedWithin {
+		if onLink && !i.Traits().Condition && !i.Place.Host && s.r.At.Sub(i.LastEvidence) < renewedWithin {
 			places = append(places, i.Place)
 		}
 	}

@@ -13,7 +13,7 @@ func Mitigable(r *checker.Report) *checker.Incident {
 	}
 
 	for k := range r.Incidents {
-		if i := &r.Incidents[k]; i.Instruction.Cure != nil {
+		if i := &r.Incidents[k]; i.Instruction.Mitigation != nil {
 			return i
 		}
 	}

@@ -83,7 +83,7 @@ func followHeadline(r *checker.Report, list []problem) []problem {
 		p := &list[k]
 		i := p.Incident
 
-		ended := s.State == checker.Recovering && r.At.After(i.Warned)
+		ended := s.State == checker.Recovering && r.At.After(i.LastEvidence)
 		if past := i.Fault.Past.String(); past != "" && (ended || p.Quiet > 0) && !i.Traits().Condition {
 			p.Fault = past
 		}
@@ -146,7 +146,7 @@ func openProblem(r *checker.Report, open *checker.Incident) problem {
 
 	p := incidentProblem(&i)
 	p.Incident, p.Instruction, p.Advice = open, i.Instruction, i.Advice.String()
-	if i.Traits().Condition && r.At.After(i.Warned) { // It is in its calm period.
+	if i.Traits().Condition && r.At.After(i.LastEvidence) { // It is in its calm period.
 		p.Details = nil
 		if p.Fault != i.Fault.Past.String() {
 			p.Fault = "no longer true: " + p.Fault

@@ -16,12 +16,12 @@ func TestOrderOfRepair(t *testing.T) {
 	on := func(link int) incident.Place { return incident.Place{Side: []uint32{4, 5}, Link: link} }
 
 	all := map[string]checker.Incident{
-		"dead":    {Cause: incident.Cut, Place: on(0), Severity: checker.Warning, Warned: now},
-		"died":    {Cause: incident.Loss, Place: on(0), Severity: checker.Warning, Warned: now, Silent: true},
-		"lossy":   {Cause: incident.Loss, Place: on(1), Severity: checker.Critical, Warned: now},
-		"stall":   {Cause: incident.Stall, Place: on(incident.AllLinks), Severity: checker.Critical, Warned: now},
-		"ended":   {Cause: incident.Cut, Place: on(2), Severity: checker.Critical, Warned: now.Add(-time.Minute)},
-		"divides": {Cause: incident.Loss, Place: on(1), Severity: checker.Critical, Warned: now, Split: now},
+		"dead":    {Cause: incident.Cut, Place: on(0), Severity: checker.Warning, LastEvidence: now},
+		"died":    {Cause: incident.Loss, Place: on(0), Severity: checker.Warning, LastEvidence: now, Silent: true},
+		"lossy":   {Cause: incident.Loss, Place: on(1), Severity: checker.Critical, LastEvidence: now},
+		"stall":   {Cause: incident.Stall, Place: on(incident.AllLinks), Severity: checker.Critical, LastEvidence: now},
+		"ended":   {Cause: incident.Cut, Place: on(2), Severity: checker.Critical, LastEvidence: now.Add(-time.Minute)},
+		"divides": {Cause: incident.Loss, Place: on(1), Severity: checker.Critical, LastEvidence: now, Split: now},
 	}
 
 	for given, want := range map[string]string{

@@ -165,7 +165,7 @@ func Check(in Measured) (*Report, error) {
 	question.Jobs, question.ArmsNewNodes = in.Jobs, true
 	question.KeepsNodes = in.PeerFlags != "" // A peer may stand for a site whose nodes are not known yet.
 	if c.hasCure() {
-		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Cure }
+		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Mitigation }
 	}
 	if !c.resets() {
 		question.Armed = []string{}

@@ -209,7 +209,7 @@ func (c *check) loss() Limit {
 	case c.tolerated && c.gap < token:
 		l.Status, l.Cure = Warn, "repair the line: Corosync tolerates the fault until then"
 	case c.hasCure():
-		l.Status, l.Cure = Fail, "repair the line, or else "+cureText(c.Fault.Instruction.Cure)
+		l.Status, l.Cure = Fail, "repair the line, or else "+cureText(c.Fault.Instruction.Mitigation)
 	case pair >= hopelessLoss && worst.Lost() >= minLost:
 		l.Status, l.Cure = Fail, ""
 		l.Text += "; with this much loss the path must be repaired, whatever the settings"

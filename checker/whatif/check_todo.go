@@ -47,7 +47,7 @@ func (c *check) todo(v checkVerdict) []Todo {
 // faultTodo returns the present faults, and those of the past that the answer follows from.
 func (c *check) faultTodo(v checkVerdict) (all []Todo) {
 	if c.hasCure() {
-		step := "repair that, or else " + cureText(c.Fault.Instruction.Cure) + ":"
+		step := "repair that, or else " + cureText(c.Fault.Instruction.Mitigation) + ":"
 		all = append(all, Todo{Name: TodoFault, Text: c.Fault.Fault.Text.String(), Step: step, Command: "quorumwatch advise"})
 	} else if last := c.Last(); last.needsRepair() {
 		all = append(all, Todo{Name: TodoFault, Text: last.repairStep().Text, Step: "see where to look:", Command: "quorumwatch status"})

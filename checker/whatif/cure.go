@@ -61,7 +61,7 @@ func (c Cluster) needed(set []string) (needed []string) {
 
 // proposeCure answers with the cure that the agents have tested for a fault. It needs no search, and no long record.
 func (j *judge) proposeCure(r *Report) error {
-	p, _, err := j.proposalOfCure(j.Fault.Instruction.Cure)
+	p, _, err := j.proposalOfCure(j.Fault.Instruction.Mitigation)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func servePast(t *testing.T, mux *http.ServeMux) {
 		return checker.Incident{
 			Key: key, Title: format.TextOf(title), Fault: incident.Fault{Text: format.TextOf(title)},
 			Cause: cause, Place: incident.Place{Side: []uint32{2}}, Worst: checker.Warning,
-			Since: since, Opened: since, Warned: since.Add(12 * time.Second), Ended: since.Add(2 * time.Minute), TokenLosses: 1,
+			Since: since, Opened: since, LastEvidence: since.Add(12 * time.Second), Ended: since.Add(2 * time.Minute), TokenLosses: 1,
 		}
 	}
 

@@ -103,8 +103,8 @@ func TestViewsOfGeneratedFaults(t *testing.T) {
 			settings := map[string]bool{}
 			for _, n := range nodes {
 				i := view.SlowSubject(n.report)
-				if n.compareViews(t, i); i.Instruction.Cure != nil {
-					settings[settingOf(i.Instruction.Cure)] = true
+				if n.compareViews(t, i); i.Instruction.Mitigation != nil {
+					settings[settingOf(i.Instruction.Mitigation)] = true
 				}
 			}
 			if len(settings) > 1 {
@@ -172,7 +172,7 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 	for _, a := range scene.Agents {
 		if i := view.Mitigable(a.Report()); i != nil {
 			showing++
-			if setting := settingOf(i.Instruction.Cure); !slices.Contains(*seen, setting) {
+			if setting := settingOf(i.Instruction.Mitigation); !slices.Contains(*seen, setting) {
 				*seen = append(*seen, setting)
 			}
 		}
@@ -289,7 +289,7 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 	fault := i.Fault.Text.String()
 	want := []string{fault, strings.ReplaceAll(f.report.Standing.State.String(), "-", " ")}
 
-	if cure := i.Instruction.Cure; cure != nil {
+	if cure := i.Instruction.Mitigation; cure != nil {
 		want = append(want, settingOf(cure))
 		f.expectOf(t, "advise", yellow, settingOf(cure), fault, "+++ b/corosync.conf", "config_version")
 	}
@@ -299,7 +299,7 @@ func (f frozenAgent) compareViews(t *testing.T, i *checker.Incident) {
 
 	if figure := view.Figure(i); figure != "" {
 		f.expect(t, "the chart", string(f.answers["/"]), "): "+figure)
-	} else if i.Instruction.Cure != nil {
+	} else if i.Instruction.Mitigation != nil {
 		t.Errorf("on %s the map has no figure for %q", f.report.Node.Name, fault)
 	}
 }

@@ -21,17 +21,17 @@ type Trouble struct {
 
 // Incident is an open incident of the author. Side, Link and Host identify it.
 type Incident struct {
-	Side     []uint32 // ascending
-	Link     int      // -1: all
-	Host     bool
-	Inside   bool // the paths between the nodes of Side are bad, too
-	Cause    uint8
-	Age      time.Duration // since its first symptom
-	Warned   time.Duration // since the newest evidence
-	Critical bool          // there was critical evidence,
-	Paged    time.Duration // this long ago
-	Calm     time.Duration // how long it must stay quiet before it is closed
-	Hurts    bool          // it is about a line that costs tokens, by the author's own loss analysis
+	Side                []uint32 // ascending
+	Link                int      // -1: all
+	Host                bool
+	Inside              bool // the paths between the nodes of Side are bad, too
+	Cause               uint8
+	Age                 time.Duration // since its first symptom
+	LastEvidence        time.Duration // since the newest evidence
+	Critical            bool          // there was critical evidence,
+	Paged               time.Duration // this long ago
+	RecoveryPeriod      time.Duration // how long it must stay quiet before it is closed
+	CausesTokenTimeouts bool          // the author's own loss analysis expects its persistent fault to cause them
 }
 
 // Receiver is a destination for the notifications of the author's agent.
@@ -188,8 +188,8 @@ func (i Incident) encode() []byte {
 	if len(i.Side) > maxSide {
 		return nil
 	}
-	r := []byte{flags(i.Host, i.Critical, i.Inside, i.Hurts), byte(i.Link + 1), i.Cause}
-	for _, d := range [...]time.Duration{i.Age, i.Warned, i.Paged, i.Calm} {
+	r := []byte{flags(i.Host, i.Critical, i.Inside, i.CausesTokenTimeouts), byte(i.Link + 1), i.Cause}
+	for _, d := range [...]time.Duration{i.Age, i.LastEvidence, i.Paged, i.RecoveryPeriod} {
 		r = binary.BigEndian.AppendUint16(r, pack(d))
 	}
 	before := uint32(0)
@@ -328,9 +328,9 @@ func (v *PeerStatus) readAdditions(all []byte) error {
 
 func (d *decoder) incident() Incident {
 	set := d.byte()
-	i := Incident{Host: set&1 != 0, Critical: set&2 != 0, Inside: set&4 != 0, Hurts: set&8 != 0}
+	i := Incident{Host: set&1 != 0, Critical: set&2 != 0, Inside: set&4 != 0, CausesTokenTimeouts: set&8 != 0}
 	i.Link, i.Cause = int(d.byte())-1, d.byte()
-	i.Age, i.Warned, i.Paged, i.Calm = unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16())
+	i.Age, i.LastEvidence, i.Paged, i.RecoveryPeriod = unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16()), unpack(d.uint16())
 	node := uint64(0)
 	for len(d.data) > 0 && !d.short && !d.invalid {
 		more := d.uvarint(math.MaxUint32)

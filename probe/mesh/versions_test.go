@@ -17,7 +17,7 @@ import (
 // newer returns a view with all fields added after version 4.
 func newer() PeerStatus {
 	v := sample(4, 2, 1)
-	v.Incidents = []Incident{{Side: []uint32{3, 4}, Link: -1, Cause: 2, Age: 1024 * time.Millisecond, Critical: true, Hurts: true}}
+	v.Incidents = []Incident{{Side: []uint32{3, 4}, Link: -1, Cause: 2, Age: 1024 * time.Millisecond, Critical: true, CausesTokenTimeouts: true}}
 	v.Troubles = []Trouble{{Node: 3, Link: 1, Cause: 4}}
 	v.Queues = []Queue{{Link: 1, Wait: 512 * time.Millisecond, Own: true, Port: "eno1", Task: "backup of guest 104 on a/b", TaskFor: 1024 * time.Millisecond, Rate: 12_000, Load: "backup"}}
 

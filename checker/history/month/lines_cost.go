@@ -25,7 +25,7 @@ type cost struct {
 func costOf(incidents []checker.Incident, path incident.Path, begin time.Time) (c cost) {
 	for k := range incidents {
 		switch i := &incidents[k]; {
-		case !i.Ended.IsZero() && i.Warned.Before(begin), !i.Fault.Where.Includes(path):
+		case !i.Ended.IsZero() && i.LastEvidence.Before(begin), !i.Fault.Where.Includes(path):
 		case i.Kind == incident.KindHALink:
 			c.dangers++
 		case i.Place.Concerns(path) && !i.Traits().Condition && !i.Cause.IsLocal():

@@ -187,7 +187,7 @@ func entries(incidents []checker.Incident, begin time.Time) []Entry {
 	all := []Entry{}
 	for k := range incidents {
 		i := &incidents[k]
-		if i.Warned.Before(begin) && !i.Ended.IsZero() {
+		if i.LastEvidence.Before(begin) && !i.Ended.IsZero() {
 			continue
 		}
 

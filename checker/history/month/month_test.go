@@ -297,7 +297,7 @@ func TestIncidentWithoutHistory(t *testing.T) {
 		},
 		Incidents: []checker.Incident{{
 			Key: "2", Cause: incident.Loss, Place: incident.Place{Side: []uint32{2}}, TokenLosses: 6,
-			Since: since, Opened: since, Warned: ended, Ended: ended,
+			Since: since, Opened: since, LastEvidence: ended, Ended: ended,
 		}},
 	}
 

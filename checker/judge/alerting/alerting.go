@@ -45,13 +45,13 @@ func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) chec
 
 	// The text comes from the incident that best describes the present phase, but only the entry stores the impact of the outage.
 	described := *cmp.Or(open.WithKey(o.About), entry)
-	described.Toll = entry.Toll
+	described.Impact = entry.Impact
 
 	a := r.AlertOf(entry)
 	a.Incident, a.Outage, a.Phase = &described, o, o.Phase
 	a.Severity, a.Worst, a.Opened, a.Seen = checker.Critical, checker.Critical, o.Since, o.Threatened
 	a.Due, a.Urgent, a.Intermittent = o.Phase.Bad(), true, isIntermittent(r, entry)
-	a.News = updatesOf(r, entry, d)
+	a.Updates = updatesOf(r, entry, d)
 
 	// An outage is muted only if all its critical incidents are. The acknowledgement of one fault must not hide a second.
 	muted := entry.Muted != ""
@@ -65,7 +65,7 @@ func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) chec
 	a.Held = muted && o.Phase.Bad()
 
 	if o.Phase.Bad() {
-		a.News = append(a.News, outgrown(r, entry, o.Phase)...)
+		a.Updates = append(a.Updates, outgrown(r, entry, o.Phase)...)
 	}
 
 	return a
@@ -73,17 +73,17 @@ func ofOutage(r *checker.Report, entry *checker.Incident, d *outage.Danger) chec
 
 // updatesOf returns the updates of an outage that receivers should have. The latest fencing is listed separately and first, so that
 // a later phase cannot hide it.
-func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all []checker.News) {
+func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (all []checker.AlertUpdate) {
 	o := r.Outage
 	if othersReportFencing(r, d) {
 		return nil
 	}
 	if !o.Fenced.IsZero() {
-		all = append(all, checker.News{Phase: outage.PhaseFenced, At: o.Fenced})
+		all = append(all, checker.AlertUpdate{Phase: outage.PhaseFenced, At: o.Fenced})
 	}
 
-	newest := checker.News{Phase: o.Phase, At: o.At, Lag: policy.SeenApart, Detail: o.Detail}
-	restarted := checker.News{Phase: outage.PhaseRestarted, At: o.Restarted, Lag: policy.RestartsApart, Detail: outage.Detail{Expected: true}}
+	newest := checker.AlertUpdate{Phase: o.Phase, At: o.At, Lag: policy.SeenApart, Detail: o.Detail}
+	restarted := checker.AlertUpdate{Phase: outage.PhaseRestarted, At: o.Restarted, Lag: policy.RestartsApart, Detail: outage.Detail{Expected: true}}
 
 	switch {
 	case o.Phase == outage.PhaseFenced, o.Phase == outage.PhaseRecovered && (d.Near || !d.Settled), o.Phase == outage.PhaseRestarted && d.Near:
@@ -98,7 +98,7 @@ func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (al
 		// The network already works again. Backdate the update, so that only a receiver that has had no page at all gets it.
 		newest.At = o.Alarm
 	case newest.Result:
-		newest.To = entry.Result.NewsTo
+		newest.To = entry.Result.ChangedFor
 	}
 
 	return append(all, newest)
@@ -126,7 +126,7 @@ func ofFault(r *checker.Report, i *checker.Incident) checker.Alert {
 	a.Urgent = i.Traits().Kind == incident.KindForcedQuorum
 	a.Once = i.Traits().Once || (i.Verdict.Level == policy.Unusual && !i.Worsens())
 	a.Intermittent = isIntermittent(r, i)
-	a.News = outgrown(r, i, outage.NoPhase)
+	a.Updates = outgrown(r, i, outage.NoPhase)
 	a.Details = detailsOf(i)
 
 	return a
@@ -154,7 +154,7 @@ func waitsForOutage(r *checker.Report, i *checker.Incident) bool {
 		return false
 	}
 
-	wait := policy.Calm
+	wait := policy.MinRecoveryPeriod
 	if o.Phase == outage.PhaseUnstable || slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Cause == incident.Stall }) {
 		wait = policy.Window
 	}
@@ -164,12 +164,12 @@ func waitsForOutage(r *checker.Report, i *checker.Incident) bool {
 
 // outgrown returns an update if a fault has become worse than it was when it was acknowledged. The time may come from the clock of
 // any node, so it is backdated a little, and ignored while it lies in the future.
-func outgrown(r *checker.Report, i *checker.Incident, phase outage.Phase) []checker.News {
+func outgrown(r *checker.Report, i *checker.Incident, phase outage.Phase) []checker.AlertUpdate {
 	if i.Unacknowledged.IsZero() || i.Unacknowledged.After(r.At) {
 		return nil
 	}
 
-	return []checker.News{{Phase: phase, At: i.Unacknowledged.Add(-policy.SeenApart)}}
+	return []checker.AlertUpdate{{Phase: phase, At: i.Unacknowledged.Add(-policy.SeenApart)}}
 }
 
 // detailsOf returns the statements of a notification whose change is worth an update. A fault that has eased needs no such update.
@@ -182,7 +182,7 @@ func detailsOf(i *checker.Incident) []checker.Detail {
 		{Text: "cause " + i.Cause.String(), Wait: policy.UpdateEvery},
 		{Text: "place " + i.Place.Key(), Wait: policy.UpdateEvery},
 	}
-	if cure := i.Instruction.Cure; cure != nil {
+	if cure := i.Instruction.Mitigation; cure != nil {
 		all = append(all, checker.Detail{Text: "cure " + strings.Join(cure.Set, " "), Wait: policy.UpdateEvery})
 	}
 	if !i.Effect(incident.EffectMayFence).IsZero() {

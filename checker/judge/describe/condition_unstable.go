@@ -26,7 +26,7 @@ func unstableConditions(f *facts.Facts, alarms policy.Alarms, incidents *inciden
 	var alarming []checker.Incident
 	for _, i := range slices.Concat(incidents.Open, incidents.Past) {
 		switch {
-		case i.Warned.Before(alarms.First):
+		case i.LastEvidence.Before(alarms.First):
 		case i.Cause == incident.Stall:
 			stalled, longest = append(stalled, i.Place.Side...), max(longest, i.LongestStall)
 		case i.Paged.After(alarms.First):

@@ -85,13 +85,13 @@ func LossOutlastsCut(f *facts.Facts, i *checker.Incident) bool {
 	}
 
 	loss := lossAroundCut(f, i)
-	causesTimeouts := f.Line().Hurts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
+	causesTimeouts := f.Line().CausesTokenTimeouts() && slices.ContainsFunc(f.Line().Paths, i.Place.Concerns)
 	matters := causesTimeouts || policy.Packets(loss.Ratio()) >= cmp.Or(policy.Packets(f.In.FailingLoss), policy.FailingLoss)
 	whole := f.Split == nil && !facts.AwaitsRing(f) && len(facts.NonMembers(f)) == 0
 	// The packet loss itself may keep renewing the evidence of the incident, so the age of that evidence cannot always show the
 	// repair.
 	rejoined := i.Place.Link == incident.AllLinks && i.Alarmed() && !i.Silent
-	repaired := f.Ago(i.Warned) > 0 || facts.CutEnded(f, i) || rejoined
+	repaired := f.Ago(i.LastEvidence) > 0 || facts.CutEnded(f, i) || rejoined
 	loses := (loss.Lost >= period.EnoughLost && matters) || lossBeforeCut(f, i) != nil
 
 	return loses && whole && repaired
@@ -218,7 +218,7 @@ func mitigationOf(f *facts.Facts, i *checker.Incident) *incident.Mitigation {
 		return nil
 	case briefInterruptions(i) && i.Line == nil:
 		return f.LossAnalysis.GapMitigation
-	case i.Silent, cutAcross(f, i) && !i.StandsBy(f.Now, f.Division):
+	case i.Silent, cutAcross(f, i) && !i.IsBystander(f.Now, f.Division):
 		return nil
 	case incident.HeldUp(i) && i.Line == nil:
 		return f.LossAnalysis.GapMitigation

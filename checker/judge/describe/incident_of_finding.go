@@ -15,7 +15,7 @@ func (desc Describer) IncidentOf(found *checker.Finding, e *checker.Entry) strin
 	worst := checker.OK
 	for k := range desc.Open {
 		i := &desc.Open[k]
-		if i.Place.Concerns(found.Path) && (i.Severity >= checker.Warning || found.Cause == incident.Unknown || !i.Resting()) {
+		if i.Place.Concerns(found.Path) && (i.Severity >= checker.Warning || found.Cause == incident.Unknown || !i.Inactive()) {
 			return i.Key
 		}
 		if i.Severity >= checker.Warning && (i.Severity > worst || (i.Severity == worst && i.Since.After(newest))) {

@@ -75,7 +75,7 @@ func jittersAcross(f *facts.Facts, i *checker.Incident) bool {
 
 // portDrained reports whether the port of an incident is empty, and any queue on its paths belongs to another fault.
 func portDrained(f *facts.Facts, i *checker.Incident) bool {
-	return nextPortFull(f, i) || (i.Queue.AtPort() && f.Ago(i.Warned) > 0)
+	return nextPortFull(f, i) || (i.Queue.AtPort() && f.Ago(i.LastEvidence) > 0)
 }
 
 // nextPortFull reports whether the port of an incident is empty, and that of a node outside its place is full.

@@ -14,7 +14,7 @@ import (
 // a degraded link is likely to bring it back.
 func recoveryClauses(f *facts.Facts, o *outage.Outage, entry *checker.Incident) []format.Text {
 	a := &entry.Alarm
-	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || (StaysUrgent(f, entry) && !o.ToldLastLink()) {
+	if a.Lasts() || !f.Danger.Settled || f.Danger.Near || (StaysUrgent(f, entry) && !o.NotifiedLastLink()) {
 		return nil
 	}
 
@@ -25,9 +25,9 @@ func recoveryClauses(f *facts.Facts, o *outage.Outage, entry *checker.Incident) 
 	switch off := HALapse(f); {
 	case len(missing.Nodes) > 0:
 		over = format.Textf("this fault has ended, but %s %s still missing", missing, missing.Verb("is", "are"))
-	case o.ToldLastLink() && len(o.Fences) == 0 && !off.IsZero():
+	case o.NotifiedLastLink() && len(o.Fences) == 0 && !off.IsZero():
 		over = format.Textf("the risk of fencing is over: %s", off)
-	case o.ToldLastLink() && len(o.Fences) == 0:
+	case o.NotifiedLastLink() && len(o.Fences) == 0:
 		over = format.TextOf("the risk of fencing is over")
 	case a.Divided, len(o.Fences) > 0:
 		over = format.TextOf("the membership is complete again")

@@ -44,7 +44,7 @@ func (desc Describer) pathStep(i *checker.Incident, paths incident.Target, cause
 	if mitigation := mitigationOf(f, i); mitigation != nil && !facts.ReloadHarms(f) {
 		// A node that misses a change of corosync.conf cannot rejoin, so offer the setting only while all nodes are members.
 		if in.Absent = facts.NonMembers(f); len(in.Absent) == 0 {
-			in.Cure = mitigation
+			in.Mitigation = mitigation
 		}
 	}
 	in.Measuring = awaitsMeasurement(f, i)

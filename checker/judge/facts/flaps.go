@@ -75,7 +75,7 @@ func (p *Path) mayFlap(f *Facts, expected bool) bool {
 // loss can end.
 func (p *Path) countFlaps(f *Facts) {
 	s := &p.State.Flaps
-	if f.Ago(s.Series().Recurrence().Last) > policy.LongestCalm || f.Daemon.Member(p.Obs.Node) == checker.No {
+	if f.Ago(s.Series().Recurrence().Last) > policy.MaxRecoveryPeriod || f.Daemon.Member(p.Obs.Node) == checker.No {
 		s.seen = nil
 	}
 

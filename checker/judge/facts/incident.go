@@ -21,7 +21,7 @@ func FaultLasts(f *Facts, i *checker.Incident) bool {
 	v := &i.Verdict
 	lossGoesOn := i.Cause == incident.Loss && (i.Tolerated || (v.ActiveLevel > policy.Unusual && !v.Expected(f.Now) && !v.LossIsOver(f.Now)))
 
-	evident := f.Now.Sub(i.Warned) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
+	evident := f.Now.Sub(i.LastEvidence) < EvidenceFor || lossGoesOn || i.StaysUnusual() || queueUnmeasured(f, i)
 
 	return evident && !v.Repaired && !linkIsBack(f, i)
 }
@@ -109,7 +109,7 @@ func PeerIncidents(f *Facts) []incident.PeerIncident {
 			ago := func(d time.Duration) time.Time { return v.At.Add(-d) }
 			t := incident.PeerIncident{
 				By: v.Node, Named: incident.Place{Side: i.Side, Link: i.Link, Host: i.Host, Inside: i.Inside},
-				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), Warned: ago(i.Warned), Calm: i.Calm, Hurts: i.Hurts,
+				Cause: incident.CauseOf(i.Cause), Since: ago(i.Age), LastEvidence: ago(i.LastEvidence), RecoveryPeriod: i.RecoveryPeriod, CausesTokenTimeouts: i.CausesTokenTimeouts,
 			}
 			if i.Critical {
 				t.Paged = ago(i.Paged)

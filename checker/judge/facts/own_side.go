@@ -33,11 +33,11 @@ type sideState struct {
 	Result outage.QuorumResult
 	Side   []uint32
 
-	// NewsAt is when the result last changed, or the side lost a node. It is zero until the agent has seen that.
-	NewsAt time.Time
+	// ChangedAt is when the result last changed, or the side lost a node. It is zero until the agent has seen that.
+	ChangedAt time.Time
 
-	// NewsTo are the nodes that had the same change: those that were on this side before and after.
-	NewsTo []uint32
+	// ChangedFor are the nodes that had the same change: those that were on this side before and after.
+	ChangedFor []uint32
 
 	// mixed says that some nodes still reached the other side when this side got its result. The notification then states no result.
 	mixed bool
@@ -77,10 +77,10 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 	left := func(node uint32) bool { return !slices.Contains(side, node) }
 	cleared := prev.mixed && f.Split != nil && cleanCut(f)
 	if prev.Result != "" && (result != prev.Result || slices.ContainsFunc(prev.Side, left) || cleared) {
-		next.NewsAt, next.NewsTo = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
+		next.ChangedAt, next.ChangedFor = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
 		if membersDiffer(f) {
 			// Each node notices the loss of the QDevice at its own heartbeat. The first must not wait for the others to notify.
-			next.NewsTo = slices.DeleteFunc(next.NewsTo, func(node uint32) bool { return hasOtherQuorum(f, node) })
+			next.ChangedFor = slices.DeleteFunc(next.ChangedFor, func(node uint32) bool { return hasOtherQuorum(f, node) })
 		}
 		next.mixed = f.Split != nil && !f.Split.Transitive
 	}

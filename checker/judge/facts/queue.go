@@ -121,7 +121,7 @@ func (p *Path) fullBeforeStart(f *Facts) bool {
 
 // fullBeforeCut reports whether a path has just come back from a downtime, before which its queue was a fault.
 func (p *Path) fullBeforeCut(f *Facts) bool {
-	return f.Within(p.State.cutWhileFullAt, policy.QueueStands)
+	return f.Within(p.State.cutWhileFullAt, policy.CongestionAfter)
 }
 
 // mayPass reports whether the congestion of a path is still in its grace period, because it is recent and harmless, and no known

@@ -50,7 +50,7 @@ func Expelled(f *Facts, p *Peer) bool {
 // peer itself, such as a fencing countdown.
 func PagedByOthers(f *Facts, p *Peer) bool {
 	about := func(i incident.PeerIncident) bool {
-		present := !i.Paged.IsZero() && f.Ago(i.Paged) < MaxBulletinAge && f.Ago(i.Warned) < MaxBulletinAge
+		present := !i.Paged.IsZero() && f.Ago(i.Paged) < MaxBulletinAge && f.Ago(i.LastEvidence) < MaxBulletinAge
 		return present && i.Cause.IsLocal() && slices.Equal(i.Named.Side, []uint32{p.Node.ID})
 	}
 

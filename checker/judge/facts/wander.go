@@ -56,5 +56,5 @@ func (p *Path) faultAfter(f *Facts) time.Duration {
 	if wanders && p.State.queue.filled.Sub(p.State.FaultyAt) >= pausesFor {
 		return standsIn
 	}
-	return policy.QueueStands
+	return policy.CongestionAfter
 }

@@ -27,7 +27,7 @@ func StepConditions(f *facts.Facts, prev *incident.Conditions, ofRing *incident.
 		mute(f, i)
 
 		ofOutage := i.Kind == incident.KindHALink || i.Kind == policy.Unstable || i.Kind == incident.KindForcedQuorum
-		if ofOutage && o.Open() && i.Warned.Equal(f.Now) {
+		if ofOutage && o.Open() && i.LastEvidence.Equal(f.Now) {
 			// These conditions are aspects of the open outage. As separate incidents they would page a second time.
 			i.PartOf = o.Key
 		}

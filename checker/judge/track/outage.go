@@ -64,7 +64,7 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	o, alarms = o.Step(outage.Input{
 		Now:      f.Now,
 		Danger:   f.Danger.Danger,
-		Toll:     &entry.Toll,
+		Impact:   &entry.Impact,
 		Cause:    explanation(f, &o, open, entry, cause),
 		Starting: f.Ago(f.Started) < policy.StartsWithin,
 		Unjudged: facts.LastLinkUnjudged(f, o.Alarm),
@@ -136,12 +136,12 @@ func storeResets(f *facts.Facts, open incident.Open, entry *checker.Incident) {
 // markParts marks the incidents that are parts of an outage: those that endanger the cluster, those that became critical with the
 // outage, and a dead backup link beside the bad one. Unmarked, each would page separately.
 func markParts(f *facts.Facts, o *outage.Outage, open incident.Open) {
-	fresh := o.Phase != outage.PhaseRecovered && f.Within(cmp.Or(o.At, o.Since), policy.Calm)
+	fresh := o.Phase != outage.PhaseRecovered && f.Within(cmp.Or(o.At, o.Since), policy.MinRecoveryPeriod)
 
 	for k := range open {
 		i := &open[k]
 
-		critical := i.Severity == checker.Critical && (fresh || (i.Warned.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since)))
+		critical := i.Severity == checker.Critical && (fresh || (i.LastEvidence.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since)))
 		deadBackup := i.Silent && slices.ContainsFunc(f.Writes.Last, func(p incident.Path) bool { return i.Place.Separates(p.A, p.B) })
 		explains := i.Endangers(f.Now) || critical || deadBackup || (i.HasKey(f.Unrest.Line) && len(f.Danger.Threats) > 0)
 

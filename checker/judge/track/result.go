@@ -71,11 +71,11 @@ func quorumIsUncounted(f *facts.Facts, explained bool) bool {
 // noteSideResult copies the quorum result of this node's side to an entry, unless an open one has it already.
 func noteSideResult(f *facts.Facts, i *checker.Incident, open []checker.Incident) {
 	s := &f.OwnSide
-	has := func(o checker.Incident) bool { return o.Result.Fate == s.Result && !o.Result.At.Before(s.NewsAt) }
+	has := func(o checker.Incident) bool { return o.Result.Fate == s.Result && !o.Result.At.Before(s.ChangedAt) }
 
 	if s.Result != "" && s.Result != facts.ResultOutside && !slices.ContainsFunc(open, has) {
 		r := &i.Result
-		r.Fate, r.Side, r.At, r.NewsTo = s.Result, f.Refs(s.Side), f.Now, s.NewsTo
+		r.Fate, r.Side, r.At, r.ChangedFor = s.Result, f.Refs(s.Side), f.Now, s.ChangedFor
 	}
 }
 

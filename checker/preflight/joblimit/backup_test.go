@@ -66,7 +66,7 @@ func TestBackupOnAllNodes(t *testing.T) {
 				t.Errorf("%s: want %q in:\n%s", test.name, want, got)
 			}
 
-			r.Past = []checker.Incident{{Warned: time.Now(), Queue: incident.Queue{Traffic: incident.Traffic{Load: proxmox.Backup, Node: 1, Rate: 100_000}}}}
+			r.Past = []checker.Incident{{LastEvidence: time.Now(), Queue: incident.Queue{Traffic: incident.Traffic{Load: proxmox.Backup, Node: 1, Rate: 100_000}}}}
 		}
 	}
 }

@@ -68,7 +68,7 @@ type cluster struct {
 // lastFilledBy returns the newest incident in which a kind of job has filled a line at a known rate, or nil.
 func (c cluster) lastFilledBy(load proxmox.Load) (last *checker.Incident) {
 	for _, i := range slices.Concat(c.report.Incidents, c.report.Past) {
-		if i.Queue.Traffic.Load == load && (last == nil || i.Warned.After(last.Warned)) {
+		if i.Queue.Traffic.Load == load && (last == nil || i.LastEvidence.After(last.LastEvidence)) {
 			last = &i
 		}
 	}
@@ -138,7 +138,7 @@ func (c cluster) measured(i *checker.Incident) whatif.JobLimit {
 		limit = max(limit, megabyte)
 	}
 
-	l := whatif.JobLimit{Load: load, Limit: int64(limit), Filled: i.Warned}
+	l := whatif.JobLimit{Load: load, Limit: int64(limit), Filled: i.LastEvidence}
 
 	l.Text = fmt.Sprintf("a %s filled %s at %s UTC, with %s. Limit each %s to %s",
 		load, checker.QueuePlace(i.Queue, i.Fault.Where), i.Since.UTC().Format("2006-01-02 15:04"), carried, load, limit)

@@ -72,7 +72,7 @@ func TestLimitIsFollowed(t *testing.T) {
 		for k, site := range append(slices.Repeat([]string{"a"}, here), "b", "b") {
 			r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{NodeRef: checker.NodeRef{ID: uint32(k + 1)}, Site: site})
 		}
-		r.Past = []checker.Incident{{Warned: time.Now(), Queue: incident.Queue{Traffic: incident.Traffic{Load: load, Node: 1, Rate: float64(line)}}}}
+		r.Past = []checker.Incident{{LastEvidence: time.Now(), Queue: incident.Queue{Traffic: incident.Traffic{Load: load, Node: 1, Rate: float64(line)}}}}
 
 		f := factsWith([]string{"eno1", "eno2"}, migrate.Scheduled{Load: load, ID: "nightly", Via: port("eno1")})
 		limits, _ := Find(r, f)

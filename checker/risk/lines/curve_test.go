@@ -45,11 +45,11 @@ func TestLossNearLimit(t *testing.T) {
 
 			var line *incident.PersistentFault
 			analysisAt := analysesOf(t, l, l.At)
-			for at := time.Minute; at <= l.Lasts && !line.Hurts(); at += time.Minute {
+			for at := time.Minute; at <= l.Lasts && !line.CausesTokenTimeouts(); at += time.Minute {
 				line = analysisAt(at).Line
 			}
 
-			if line.Hurts() != (aWeek > 1) {
+			if line.CausesTokenTimeouts() != (aWeek > 1) {
 				t.Errorf("%v costs %g tokens a week: %+v", l, aWeek, line)
 			}
 		})
@@ -73,7 +73,7 @@ func TestLossOnLongLinks(t *testing.T) {
 
 		analysisAt := analysesOf(t, l, l.At)
 		for at := time.Minute; at <= l.Lasts; at += 5 * time.Minute {
-			if line := analysisAt(at).Line; line.Hurts() {
+			if line := analysisAt(at).Line; line.CausesTokenTimeouts() {
 				t.Errorf("%v, after %v: %v", l, at, line.TokenLoss)
 			}
 		}

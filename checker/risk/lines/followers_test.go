@@ -20,7 +20,7 @@ func TestPairsOfStalls(t *testing.T) {
 		l, stateAt := namedLine(t, name)
 
 		line := analysesOf(t, l, stateAt)(l.Lasts).Line
-		if !line.Hurts() || line.TokenLoss.High < truth.low || line.TokenLoss.Low > truth.high {
+		if !line.CausesTokenTimeouts() || line.TokenLoss.High < truth.low || line.TokenLoss.Low > truth.high {
 			t.Errorf("%s cost %.2g tokens an hour, but the survey has %+v", name, truth, line.TokenLoss)
 		}
 	}
@@ -36,7 +36,7 @@ func TestMitigationStaysTheSame(t *testing.T) {
 
 		var mitigations [][]string
 		for at := time.Minute; at <= l.Lasts; at += time.Minute {
-			if s := analysisAt(at); s.Line.Hurts() && s.Mitigation != nil {
+			if s := analysisAt(at); s.Line.CausesTokenTimeouts() && s.Mitigation != nil {
 				mitigations = append(mitigations, s.Mitigation.Set)
 			}
 		}

@@ -125,7 +125,7 @@ func TestRareTokenLosses(t *testing.T) {
 	tier.NoRace(t)
 
 	lossy := analyze(t, 1, time.Hour, func(time.Duration) float64 { return 0.002 })
-	if rate := lossy.Line.TokenLoss; !lossy.Line.Hurts() || !rate.Telling() || rate.Low > 0.1 || rate.High < 0.1 {
+	if rate := lossy.Line.TokenLoss; !lossy.Line.CausesTokenTimeouts() || !rate.Telling() || rate.Low > 0.1 || rate.High < 0.1 {
 		t.Errorf("0.2 %%: %+v", rate)
 	}
 	if lossy.Mitigation != nil {
@@ -152,7 +152,7 @@ func TestRecordedLine(t *testing.T) {
 	})
 
 	t.Logf("%+v, %+v, %+v", s.Line, s.Line.TokenLoss, s.Mitigation)
-	if loss := s.Line.Loss.Ratio(); !s.Line.Hurts() || loss < 0.0005 || loss > 0.001 {
+	if loss := s.Line.Loss.Ratio(); !s.Line.CausesTokenTimeouts() || loss < 0.0005 || loss > 0.001 {
 		t.Errorf("%+v", s.Line)
 	}
 }
@@ -219,7 +219,7 @@ func TestShortBursts(t *testing.T) {
 		return 0
 	})
 
-	if l := s.Line; !l.Hurts() || l.Interruptions.Count < 38 || l.Loss.Lost > 0 {
+	if l := s.Line; !l.CausesTokenTimeouts() || l.Interruptions.Count < 38 || l.Loss.Lost > 0 {
 		t.Errorf("%+v", l)
 	}
 }
@@ -236,7 +236,7 @@ func TestRecurringGaps(t *testing.T) {
 		return 0
 	})
 
-	if l := s.Line; !l.Hurts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Mitigation != nil {
+	if l := s.Line; !l.CausesTokenTimeouts() || l.Interruptions.Count != 5 || l.Interruptions.LongestGap.Duration() != gap || len(l.Paths) != 2 || s.Mitigation != nil {
 		t.Errorf("%+v, %+v", l, s.Mitigation)
 	}
 }

@@ -78,7 +78,7 @@ func TestLinkDownElsewhere(t *testing.T) {
 	l := twoLossyLinks(1, 0.002)
 
 	for down, want := range map[trace.Path]bool{{From: 1, To: 2}: false, {From: 3, To: 2}: true} {
-		if line := analysesOf(t, l, l.At, down)(l.Lasts).Line; line.Hurts() != want {
+		if line := analysesOf(t, l, l.At, down)(l.Lasts).Line; line.CausesTokenTimeouts() != want {
 			t.Errorf("with %v down: %+v", down, line.TokenLoss)
 		}
 	}

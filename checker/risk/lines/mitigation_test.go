@@ -64,7 +64,7 @@ func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState, must
 
 	before := analysesWith(cluster, l, stateAt, nil)(l.Lasts)
 	if before.Mitigation == nil {
-		if mustEnd || !before.Line.Hurts() {
+		if mustEnd || !before.Line.CausesTokenTimeouts() {
 			t.Errorf("no cure for %+v", before.Line)
 		}
 		return
@@ -77,7 +77,7 @@ func expectOneMitigation(t *testing.T, l slowfault.Line, stateAt pathState, must
 	}
 
 	after := analysesWith(mitigated, l, stateAt, nil)(l.Lasts)
-	if after.Line.Hurts() && (mustEnd || after.Mitigation != nil || 8*after.Line.TokenLoss.PerHour > before.Line.TokenLoss.PerHour) {
+	if after.Line.CausesTokenTimeouts() && (mustEnd || after.Mitigation != nil || 8*after.Line.TokenLoss.PerHour > before.Line.TokenLoss.PerHour) {
 		t.Errorf("the line still costs the token %v; the next cure is %v", after.Line.TokenLoss, after.Mitigation)
 	}
 }

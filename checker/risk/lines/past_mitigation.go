@@ -31,7 +31,7 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster) (mitigation *incident.M
 		in.Periods = tracker.Step(in.Now, record, until)
 
 		switch found := s.Analyze(in); {
-		case found.Line.Hurts() && found.Mitigation != nil:
+		case found.Line.CausesTokenTimeouts() && found.Mitigation != nil:
 			mitigation, in.Agreed, in.Gap = found.Mitigation, found.Mitigation.Step, Gap{}
 		case found.GapMitigation != nil: // The agents keep the mitigation of a first gap.
 			in.Agreed = found.GapMitigation.Step

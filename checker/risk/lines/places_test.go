@@ -53,7 +53,7 @@ func TestTwoPlaces(t *testing.T) {
 		}
 
 		l := slowfault.Line{Cluster: scenario.Cluster{Sites: []int{2, 1}, Links: 1}, Lasts: 8 * time.Minute}
-		if s := analysesOfPaths(t, l, both, nil)(l.Lasts); !s.Line.Hurts() || !slices.Equal(s.Line.Paths, want) {
+		if s := analysesOfPaths(t, l, both, nil)(l.Lasts); !s.Line.CausesTokenTimeouts() || !slices.Equal(s.Line.Paths, want) {
 			t.Errorf("%s: %+v", name, s.Line)
 		}
 	}

@@ -32,7 +32,7 @@ func TestWorstInterruptions(t *testing.T) {
 		l, stateAt := namedLine(t, name)
 
 		s := analysesOf(t, l, stateAt)(l.Lasts)
-		if s.Line.Hurts() != hurts || (s.Mitigation != nil) != hurts {
+		if s.Line.CausesTokenTimeouts() != hurts || (s.Mitigation != nil) != hurts {
 			t.Errorf("%s: %+v, cure %+v", name, s.Line.TokenLoss, s.Mitigation)
 		}
 	}
@@ -71,7 +71,7 @@ func TestManyInterruptionsHideNone(t *testing.T) {
 	})
 
 	early, late := analysisAt(10*time.Minute), analysisAt(l.Lasts)
-	if !late.Line.Hurts() || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
+	if !late.Line.CausesTokenTimeouts() || late.Line.TokenLoss.PerHour >= early.Line.TokenLoss.PerHour/2 {
 		t.Errorf("first %+v, then %+v", early.Line.TokenLoss, late.Line.TokenLoss)
 	}
 }
@@ -114,7 +114,7 @@ func TestEstimateOfLossStays(t *testing.T) {
 			if found && line.Tolerated() && line.TokenLoss.High >= onset.Weekly {
 				t.Errorf("seed %d after %v: %+v", l.Seed, at, line.TokenLoss)
 			}
-			found = found || line.Hurts()
+			found = found || line.CausesTokenTimeouts()
 		}
 		if !found {
 			t.Errorf("seed %d: it was never found to cost a token a week", l.Seed)
@@ -215,7 +215,7 @@ func analysesWith(c whatif.Cluster, l slowfault.Line, stateAt pathState, down []
 			Running: c.Cluster, Down: down, Agreed: agreed,
 			Written: func() (whatif.Cluster, error) { return c, nil }, Rest: func() bool { return true },
 		})
-		if s.Line.Hurts() && s.Mitigation != nil {
+		if s.Line.CausesTokenTimeouts() && s.Mitigation != nil {
 			agreed = s.Mitigation.Step
 		}
 		return s

@@ -42,7 +42,7 @@ func TestTwoGaps(t *testing.T) {
 		})
 
 		analysisAt(second + time.Minute)
-		if s := analysisAt(l.Lasts); s.Line.Hurts() != x.hurts || (s.Line != nil) != x.hurts || s.Mitigation != nil {
+		if s := analysisAt(l.Lasts); s.Line.CausesTokenTimeouts() != x.hurts || (s.Line != nil) != x.hurts || s.Mitigation != nil {
 			t.Errorf("%s: %+v, cure %+v", name, s.Line, s.Mitigation)
 		}
 	}
@@ -86,7 +86,7 @@ func firstHurts(t *testing.T, l slowfault.Line) (found time.Duration, last *inci
 	analysisAt := analysesOf(t, l, l.At)
 
 	for at := time.Minute; at <= l.Lasts; at += time.Minute {
-		if last = analysisAt(at).Line; last.Hurts() {
+		if last = analysisAt(at).Line; last.CausesTokenTimeouts() {
 			return at, last
 		}
 	}

@@ -135,7 +135,7 @@ func (d *deviceLab) fault(want, key string, limit time.Duration, repair func() e
 
 	d.await(want, limit, func(r *checker.Report) bool { return problems(r) == want })
 	d.await("incident "+key, 20*time.Second, func(r *checker.Report) bool {
-		return slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Key == key && r.At.Equal(i.Warned) })
+		return slices.ContainsFunc(r.Incidents, func(i checker.Incident) bool { return i.Key == key && r.At.Equal(i.LastEvidence) })
 	})
 
 	d.must(repair())

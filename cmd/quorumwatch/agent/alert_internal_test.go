@@ -58,7 +58,7 @@ func TestSecondAgentTakesOver(t *testing.T) {
 				for _, a := range agents {
 					a.reports.publish(listed(&checker.Report{At: time.Now(), Node: checker.NodeRef{ID: 1, Name: "a1"}, Incidents: []checker.Incident{{
 						Key: "2", Place: incident.Place{Side: []uint32{2}, Link: incident.AllLinks}, Cause: incident.Cut, Severity: checker.Critical, Worst: checker.Critical,
-						Since: begin, Opened: begin, Warned: time.Now(), Paged: time.Now(),
+						Since: begin, Opened: begin, LastEvidence: time.Now(), Paged: time.Now(),
 					}}}), nil)
 				}
 			}

@@ -152,8 +152,8 @@ func viewOf(rep *checker.Report, status corosync.Status, interval time.Duration)
 		}
 		told := mesh.Incident{
 			Side: x.Named.Side, Link: x.Named.Link, Host: x.Named.Host, Inside: x.Named.Inside, Cause: uint8(x.Cause),
-			Hurts: x.Steady && x.Verdict.Foreseen,
-			Age:   rep.At.Sub(x.Since), Warned: rep.At.Sub(x.Warned), Calm: x.Calm.Duration(),
+			CausesTokenTimeouts: x.Steady && x.Verdict.Foreseen,
+			Age:                 rep.At.Sub(x.Since), LastEvidence: rep.At.Sub(x.LastEvidence), RecoveryPeriod: x.RecoveryPeriod.Duration(),
 		}
 		if !x.Paged.IsZero() {
 			told.Critical, told.Paged = true, rep.At.Sub(x.Paged)

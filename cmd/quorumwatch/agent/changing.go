@@ -25,7 +25,7 @@ func changing(rep *checker.Report, now time.Time) bool {
 // incidentChanges reports whether Corosync may have news about an incident. A line that loses a little has harmless
 // incidents all day: the probes tell its loss, and a link flap is over when the link is back.
 func incidentChanges(i *checker.Incident, now time.Time) bool {
-	quiet := now.Sub(i.Warned)
+	quiet := now.Sub(i.LastEvidence)
 	young := now.Sub(i.Opened) < changingFor
 	harmless := i.Worst <= checker.Warning && i.TokenLosses == 0
 

@@ -26,7 +26,7 @@ func TestLossyLineChangesNothing(t *testing.T) {
 	} {
 		i := checker.Incident{
 			Cause: c.cause, Worst: checker.Warning, TokenLosses: c.tokens,
-			Opened: now.Add(-10 * time.Second), Warned: now.Add(-c.quiet),
+			Opened: now.Add(-10 * time.Second), LastEvidence: now.Add(-c.quiet),
 		}
 		if got := incidentChanges(&i, now); got != c.want {
 			t.Errorf("%s: %v", name, got)

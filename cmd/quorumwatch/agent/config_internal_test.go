@@ -96,7 +96,7 @@ func TestWarningsOfProxmox(t *testing.T) {
 func TestChanging(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	incident := func(opened, quiet time.Duration) checker.Report {
-		return checker.Report{Incidents: []checker.Incident{{Opened: now.Add(-opened), Warned: now.Add(-quiet)}}}
+		return checker.Report{Incidents: []checker.Incident{{Opened: now.Add(-opened), LastEvidence: now.Add(-quiet)}}}
 	}
 	gap := func(d time.Duration) checker.Report {
 		return checker.Report{Paths: []checker.Path{{}, {Gap: checker.Seconds(d)}}}

@@ -41,7 +41,7 @@ func (w *faultWatch) active(now time.Time) bool {
 func hasFault(rep *checker.Report) bool {
 	counts := func(i checker.Incident) bool {
 		countdown := slices.ContainsFunc(i.Resets, func(r outage.Reset) bool { return r.Running() })
-		present := !i.Traits().Condition && !i.Outdated && rep.At.Sub(i.Warned) < checkpointEvery
+		present := !i.Traits().Condition && !i.Outdated && rep.At.Sub(i.LastEvidence) < checkpointEvery
 
 		return present || i.Severity == checker.Critical || countdown
 	}

@@ -266,7 +266,7 @@ func (tt faultTest) faultsOf(r *checker.Report) []checker.Incident {
 func timelines(r *checker.Report) string {
 	var b strings.Builder
 	for _, i := range slices.Concat(r.Incidents, r.Past) {
-		fmt.Fprintf(&b, "  %s: %s (place %v, evidence %v, bad %v, longest quiet %v, calm %v)\n", i.Key, i.Title, i.Place, i.Evidence, i.Bad, i.Quiet, i.Calm)
+		fmt.Fprintf(&b, "  %s: %s (place %v, evidence %v, bad %v, longest quiet %v, calm %v)\n", i.Key, i.Title, i.Place, i.Evidence, i.Bad, i.Quiet, i.RecoveryPeriod)
 		for _, e := range i.Timeline {
 			fmt.Fprintf(&b, "    %8.2f %s\n", e.At.Sub(r.At).Seconds(), e.What)
 		}

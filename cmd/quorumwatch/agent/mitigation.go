@@ -72,7 +72,7 @@ func (a *agreedMitigation) follow(rep *checker.Report, views []checker.PeerView)
 
 	if shown > 0 {
 		a.step, a.shownAt = max(a.step, shown), rep.At
-	} else if rep.At.Sub(a.shownAt) >= policy.Calm {
+	} else if rep.At.Sub(a.shownAt) >= policy.MinRecoveryPeriod {
 		a.step = 0
 	}
 
@@ -90,7 +90,7 @@ func (a *agreedMitigation) share(rep *checker.Report, v *mesh.PeerStatus) {
 
 func shownStep(rep *checker.Report) (step int) {
 	for k := range rep.Incidents {
-		if mitigation := rep.Incidents[k].Instruction.Cure; mitigation != nil {
+		if mitigation := rep.Incidents[k].Instruction.Mitigation; mitigation != nil {
 			step = max(step, mitigation.Step)
 		}
 	}

@@ -138,7 +138,7 @@ func continuedBy(entries []entry, i *checker.Incident, reported []checker.Incide
 
 // tookIn reports whether an incident has taken in another one, given that the Report no longer has that.
 func tookIn(whole, part *checker.Incident) bool {
-	overlaps := !whole.Since.After(part.Warned) && !whole.Warned.Before(part.Since)
+	overlaps := !whole.Since.After(part.LastEvidence) && !whole.LastEvidence.Before(part.Since)
 	return overlaps && hasKey(whole, part.Key)
 }
 
@@ -152,7 +152,7 @@ func (e *entry) merged() bool {
 // state.
 func (e *entry) vanish(reported []checker.Incident) {
 	i := &e.Incident
-	i.Ended, i.Severity, i.Period.Lasts = i.Warned, checker.OK, false
+	i.Ended, i.Severity, i.Period.Lasts = i.LastEvidence, checker.OK, false
 	i.Advice, i.Instruction = format.Text{}, incident.Instruction{}
 	e.unsaved = true
 
@@ -168,7 +168,7 @@ func (e *entry) vanish(reported []checker.Incident) {
 	i.Timeline = append(slices.Clip(i.Timeline), event)
 
 	// The other incident finds the packets of a young part in the record. Earlier ones are only in the part's file.
-	e.absorbed = !e.recalled && i.Warned.Sub(i.Opened) < young
+	e.absorbed = !e.recalled && i.LastEvidence.Sub(i.Opened) < young
 }
 
 // setPairs replaces the pairs, which are in memory from then on.
@@ -235,7 +235,7 @@ func findKey(entries []entry, key string, at time.Time) *entry {
 		}
 
 		// Links have whole seconds. Those in a Report have its times.
-		from := func(at time.Time) time.Duration { return max(i.Since.Sub(at)-time.Second, at.Sub(i.Warned), 0) }
+		from := func(at time.Time) time.Duration { return max(i.Since.Sub(at)-time.Second, at.Sub(i.LastEvidence), 0) }
 		distance := min(from(at), from(at.Add(i.Opened.Sub(e.opened))))
 		// An incident that took another one in has its key and its time, too.
 		secondBest := found != nil && distance == nearest && found.Incident.Key == key && i.Key != key

@@ -19,7 +19,7 @@ func TestFeedback(t *testing.T) {
 
 	w.open = []checker.Incident{{
 		Key: "3,4", Title: format.TextOf("b1 is cut off"), Place: incident.Place{Side: []uint32{3, 4}}, Severity: checker.Warning,
-		Since: w.now, Opened: w.now, Warned: w.now,
+		Since: w.now, Opened: w.now, LastEvidence: w.now,
 	}}
 	w.keeper.Told(feedback.Message{At: w.now, By: 1, Receiver: 1, Key: "3,4", Subject: "a1 has lost b1"})
 	w.pass(10 * time.Second)

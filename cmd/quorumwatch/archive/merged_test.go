@@ -65,7 +65,7 @@ func TestRecalledIncidentNamesItsFile(t *testing.T) {
 	dir := t.TempDir()
 	w := newWorld(t, dir, begin)
 	old := *w.begin("4")
-	old.Warned = w.now
+	old.LastEvidence = w.now
 	w.stop()
 
 	w.now, w.open, w.stored = w.now.Add(time.Minute), nil, []checker.Incident{old}

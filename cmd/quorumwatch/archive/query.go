@@ -259,7 +259,7 @@ func (v snapshot) pairsSince(ctx context.Context, source evidence.Source, choice
 	all := source.Period(choice, source.Begins())
 	for n := range v.entries {
 		e := &v.entries[n]
-		if e.Incident.Warned.Before(since) || ctx.Err() != nil {
+		if e.Incident.LastEvidence.Before(since) || ctx.Err() != nil {
 			continue
 		}
 

@@ -146,7 +146,7 @@ func (w *world) pass(d time.Duration) {
 func (w *world) publish() {
 	r := checkertest.Report(w.now, checkertest.Healthy, 4, 1)
 	for i := range w.open {
-		w.open[i].Warned = w.now
+		w.open[i].LastEvidence = w.now
 	}
 	r.Incidents = slices.Clone(w.open)
 	r.Past = slices.Clone(w.ended[:min(len(w.ended), 50)])

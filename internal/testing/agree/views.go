@@ -84,7 +84,7 @@ func (o *Oracle) checkSteady(now time.Duration, r *checker.Report) {
 	in := r.Standing.Instruction
 	before := o.views[r.Node.ID-1]
 
-	v := viewer{state: r.Standing.State, step: step{in.Action, in.Cure != nil}, known: true, world: o.world.changes()}
+	v := viewer{state: r.Standing.State, step: step{in.Action, in.Mitigation != nil}, known: true, world: o.world.changes()}
 	if v.world == before.world {
 		v.states, v.steps = before.states, before.steps
 	}

@@ -182,7 +182,7 @@ func (p past) incident(c cut) checker.Incident {
 
 	i := checker.Incident{
 		Key: place.Key(), Title: title, Fault: incident.Fault{Text: title}, Place: place, Named: place, Ends: place.Side,
-		Cause: incident.Cut, Worst: checker.Warning, Since: c.from, Opened: opened, Warned: c.to, Ended: ended,
+		Cause: incident.Cut, Worst: checker.Warning, Since: c.from, Opened: opened, LastEvidence: c.to, Ended: ended,
 		Bad: length, WorstGap: length, Period: incident.Period{To: c.to}, Evidence: map[incident.Cause]format.Seconds{incident.Cut: length},
 		Timeline: []incident.Event{
 			{At: c.from, Kind: incident.EventFirstSign, What: "first sign"},

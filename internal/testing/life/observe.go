@@ -88,7 +88,7 @@ func sideOf(f scenario.Failure, node uint32) string {
 func lasting(r *checker.Report) string {
 	var faults []string
 	for k := range r.Incidents {
-		if i := &r.Incidents[k]; r.At.Sub(i.Warned) < time.Second {
+		if i := &r.Incidents[k]; r.At.Sub(i.LastEvidence) < time.Second {
 			faults = append(faults, faultOf(i))
 		}
 	}

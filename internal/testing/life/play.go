@@ -59,7 +59,7 @@ const (
 	fadesWithin  = 20 * time.Second // the evidence of a fault, after the cluster is whole
 	closesWithin = 15 * time.Second // an alert, after its incident has ended
 	wholeWithin  = time.Minute
-	calmWithin   = policy.LongestCalm + time.Minute
+	calmWithin   = policy.MaxRecoveryPeriod + time.Minute
 )
 
 // Play plays a life in a world that has its setup. fresh returns what Observe has found for a step with a fault.
@@ -225,7 +225,7 @@ func (p *player) pause(from time.Time, d time.Duration) {
 	for _, r := range p.reports() {
 		for _, i := range r.Incidents {
 			byChance := p.Loss > 0 && i.Verdict.Kind == policy.Flap // One lost ping takes a link down.
-			if i.Warned.Sub(whole) > fadesWithin && !byChance && i.Kind != policy.Unstable {
+			if i.LastEvidence.Sub(whole) > fadesWithin && !byChance && i.Kind != policy.Unstable {
 				p.violate(&p.result.Stuck, "on %s %q goes on", r.Node.Name, i.Title)
 			}
 		}

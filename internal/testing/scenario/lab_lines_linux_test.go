@@ -75,12 +75,12 @@ func playRealLine(t *testing.T, program string, line slowfault.Line) {
 
 	incidents := w.Report(1).Incidents
 	k := slices.IndexFunc(incidents, func(i checker.Incident) bool { return i.Steady })
-	if k < 0 || incidents[k].Instruction.Cure == nil {
+	if k < 0 || incidents[k].Instruction.Mitigation == nil {
 		t.Log("the agents propose no setting")
 		return
 	}
 
-	set := incidents[k].Instruction.Cure.Set
+	set := incidents[k].Instruction.Mitigation.Set
 	w.apply(set)
 	if !w.confirmsCure(told) {
 		t.Errorf("%v after %v the state is: %s", confirmWithin, set, w.Report(1).Standing.Reason)
@@ -186,7 +186,7 @@ func (w *labLine) Report(node uint32) *checker.Report {
 
 // followInstruction applies the cure in the first node's instruction.
 func (w *labLine) followInstruction() {
-	cure := w.Report(1).Standing.Instruction.Cure
+	cure := w.Report(1).Standing.Instruction.Mitigation
 	if cure == nil {
 		w.t.Fatal("the instruction has no cure")
 	}

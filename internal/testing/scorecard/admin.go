@@ -9,12 +9,12 @@ import (
 // This file has what an administrator does during a case.
 
 func cureIn(r *checker.Report) []string {
-	if cure := r.Standing.Instruction.Cure; cure != nil {
+	if cure := r.Standing.Instruction.Mitigation; cure != nil {
 		return cure.Set
 	}
 
 	for k := range r.Incidents {
-		if cure := r.Incidents[k].Instruction.Cure; cure != nil {
+		if cure := r.Incidents[k].Instruction.Mitigation; cure != nil {
 			return cure.Set
 		}
 	}

@@ -38,7 +38,7 @@ func withNotedLoss(tolerated bool) (*checker.Report, checker.NodeRef) {
 	r.Lines = []period.Line{{Condition: period.Lossy, Loss: loss, Directions: []period.Direction{{From: 1, To: node.ID}, {From: node.ID, To: 1}, {From: 2, To: node.ID}, {From: node.ID, To: 2}}}}
 	r.Noted = []checker.Incident{{
 		Key: "3@0", Title: text, Cause: incident.Loss, Severity: checker.Info, Tolerated: tolerated,
-		Since: r.At.Add(-time.Hour), Warned: r.At.Add(-time.Minute),
+		Since: r.At.Add(-time.Hour), LastEvidence: r.At.Add(-time.Minute),
 		Place:       incident.Place{Side: []uint32{node.ID}, Link: 0},
 		Fault:       incident.Fault{Where: where, Text: text},
 		Line:        &incident.PersistentFault{Loss: loss},
