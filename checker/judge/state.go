@@ -45,7 +45,7 @@ func (s *State) toClockOf(now time.Time) func(time.Time) time.Time {
 	// Later times remain if the clock was set back while the agent ran. They keep their distances too.
 	latest := written
 	for _, i := range s.allIncidents() {
-		latest = slices.MaxFunc([]time.Time{latest, i.Opened, i.Warned, i.Ended}, time.Time.Compare)
+		latest = slices.MaxFunc([]time.Time{latest, i.Opened, i.LastEvidence, i.Ended}, time.Time.Compare)
 	}
 
 	return func(t time.Time) time.Time {
@@ -60,8 +60,8 @@ func (s *State) allIncidents() []incident.Incident {
 	return slices.Concat(s.Incidents.Open, s.Incidents.Past, s.Conditions.Open, s.Conditions.Past)
 }
 
-// Moves returns how a Resume at now will move the times at which incidents opened, together with the moves of earlier runs.
-// Others know an incident by that time.
+// Moves returns how a Resume at now will shift the times at which incidents opened, together with the shifts of earlier runs. Other
+// packages identify an incident by that time.
 func (s State) Moves(now time.Time, earlier instants.Moves) instants.Moves {
 	var opened []time.Time
 	for _, i := range s.allIncidents() {

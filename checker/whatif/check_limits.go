@@ -210,7 +210,7 @@ func (c *check) loss() Limit {
 	case c.tolerated && c.gap < token:
 		l.Status, l.Cure = Warn, "repair the link; until then, Corosync tolerates the fault"
 	case c.hasCure():
-		l.Status, l.Cure = Fail, "repair the link, or else "+cureText(c.Fault.Instruction.Cure)
+		l.Status, l.Cure = Fail, "repair the link, or else "+cureText(c.Fault.Instruction.Mitigation)
 	case pair >= hopelessLoss && worst.Lost() >= minLost:
 		l.Status, l.Cure = Fail, ""
 		l.Text += "; no setting helps against this much packet loss, so the link must be repaired"

@@ -1,4 +1,4 @@
-package describe
+package track
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/judge/describe"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
@@ -63,14 +64,14 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	o, alarms = o.Step(outage.Input{
 		Now:      f.Now,
 		Danger:   f.Danger.Danger,
-		Toll:     &entry.Toll,
+		Impact:   &entry.Impact,
 		Cause:    explanation(f, &o, open, entry, cause),
 		Starting: f.Ago(f.Started) < policy.StartsWithin,
 		Unjudged: facts.LastLinkUnjudged(f, o.Alarm),
 	}, alarms)
 
 	entry.StoreAlarm(f.Now, entry.Alarm.After(&o))
-	o.Summary = FenceClauses(f, o.Fences)
+	o.Summary = describe.FenceClauses(f, o.Fences)
 
 	return o, alarms
 }
@@ -99,8 +100,8 @@ func causeOfDanger(f *facts.Facts, open incident.Open) (cause *checker.Incident)
 
 // explanation returns what the incidents say about the danger. cause may be nil.
 func explanation(f *facts.Facts, o *outage.Outage, open incident.Open, entry, cause *checker.Incident) outage.Cause {
-	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: staysUrgent(f, entry)}
-	c.Divides = entry.Cause == incident.Cut && entry.Course == incident.Lasts && Divides(f, entry)
+	c := outage.Cause{BadLine: entry.Slow() || f.Unrest.Line != "", Stalls: hostsStall(open), Urgent: describe.StaysUrgent(f, entry)}
+	c.Divides = entry.Cause == incident.Cut && entry.Course == incident.Lasts && describe.Divides(f, entry)
 	c.LastLink = slices.Contains(o.Keys, incident.KindHALink.Traits().Key)
 	if cause != nil {
 		c.Since = cause.Began()
@@ -111,12 +112,6 @@ func explanation(f *facts.Facts, o *outage.Outage, open incident.Open, entry, ca
 
 func hostsStall(open []checker.Incident) bool {
 	return slices.ContainsFunc(open, func(i checker.Incident) bool { return i.Cause == incident.Stall && i.Severity >= checker.Warning })
-}
-
-// staysUrgent reports whether an incident is packet loss or congestion on the only working link, and still causes frequent token
-// timeouts.
-func staysUrgent(f *facts.Facts, i *checker.Incident) bool {
-	return i.Cause.IsLossOrDelay() && i.Verdict.ActiveLevel == policy.Urgent && f.FaultyLastLink
 }
 
 // storeResets stores each watchdog countdown in the incident that already holds it. A new countdown goes to entry, which may be nil.
@@ -142,12 +137,12 @@ func storeResets(f *facts.Facts, open incident.Open, entry *checker.Incident) {
 // markParts marks the incidents that are parts of an outage: those that endanger the cluster, those that became critical with the
 // outage, and a dead backup link beside the bad one. Unmarked, each would page separately.
 func markParts(f *facts.Facts, o *outage.Outage, open incident.Open) {
-	fresh := o.Phase != outage.PhaseRecovered && f.Within(cmp.Or(o.At, o.Since), policy.Calm)
+	fresh := o.Phase != outage.PhaseRecovered && f.Within(cmp.Or(o.At, o.Since), policy.MinRecoveryPeriod)
 
 	for k := range open {
 		i := &open[k]
 
-		critical := i.Severity == checker.Critical && (fresh || (i.Warned.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since)))
+		critical := i.Severity == checker.Critical && (fresh || (i.LastEvidence.Sub(o.Last) < policy.SeenApart && i.Paged.After(o.Since)))
 		deadBackup := i.Silent && slices.ContainsFunc(f.Writes.Last, func(p incident.Path) bool { return i.Place.Separates(p.A, p.B) })
 		explains := i.Endangers(f.Now) || critical || deadBackup || (i.HasKey(f.Unrest.Line) && len(f.Danger.Threats) > 0)
 
