@@ -55,9 +55,10 @@ deps: ## install what the tests need (root, apt), or print what will be skipped
 	@.ci/deps
 not-on-a-node:
 	@.ci/not-on-a-node
-lint: ## gofmt, vet, staticcheck, go.mod
+lint: ## gofmt, vet, go fix, staticcheck, go.mod
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo 'not formatted: gofmt -w .' >&2; exit 1; }
 	$(ROOMY) $(SAME) $(GO) vet -tags byhand ./...
+	$(ROOMY) $(SAME) $(GO) fix -diff ./...
 	$(ROOMY) $(SAME) $(GO) tool staticcheck -tags byhand ./...
 	$(GO) mod tidy -diff
 vulncheck: ## known vulnerabilities in the libraries and in Go that the programs can reach (needs the internet)

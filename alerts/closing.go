@@ -28,7 +28,7 @@ func (l *ledger) aboutEnded(now time.Time, s Input) (all []due) {
 		}
 
 		a, known := ended(s.Report, name, e)
-		m := due{Notification: Notification{Status: Resolved, Reason: Over}, alert: a, name: name}
+		m := due{Status: Resolved, Reason: Over, alert: a, name: name}
 		if e.Phase != outage.NoPhase {
 			m.Phase = outage.PhaseEnded
 		}
@@ -92,7 +92,7 @@ func (l *ledger) aboutMissed(now time.Time, r *checker.Report) (all []due) {
 		}
 
 		if a := r.AlertOf(i); !a.Held && !l.covered(&a) && !l.wasNotified(&a) {
-			all = append(all, due{Notification: Notification{Status: Resolved, Reason: New}, alert: a, name: a.Key()})
+			all = append(all, due{Status: Resolved, Reason: New, alert: a, name: a.Key()})
 		}
 	}
 

@@ -99,7 +99,7 @@ func (w *world) report(id uint32, a *agent) *checker.Report {
 		At: w.now, Node: checker.NodeRef{ID: id}, Cluster: checker.Cluster{Name: "c", Nodes: r.Cluster.Nodes[:0]}, Incidents: r.Incidents[:0], Past: r.Past[:0],
 	}
 	for k := range w.agents {
-		n := checker.Node{NodeRef: checker.NodeRef{ID: uint32(k + 1)}, Reach: checker.ReachUp}
+		n := checker.Node{ID: uint32(k + 1), Reach: checker.ReachUp}
 		if w.apart(id, n.ID) {
 			n.Reach = checker.ReachDown
 		}

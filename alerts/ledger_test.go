@@ -21,7 +21,7 @@ func TestNameOf(t *testing.T) {
 		{"equally severe", map[string]Entry{"3,4": critical, "3": critical}, "3,4"},
 		{"the worse one is over", map[string]Entry{"3": {Severity: checker.Critical, Over: true}, "4": warning}, "4"},
 	} {
-		l := ledger{Memory: Memory{Sent: tt.sent}, open: map[string]bool{}}
+		l := ledger{Sent: tt.sent, open: map[string]bool{}}
 		if got := l.nameOf(&checker.Alert{Keys: []string{"3,4", "3", "4"}}, nil); got != tt.want || len(l.open) != 3 {
 			t.Errorf("%s: key %q, open %v; want %q, and all three open", tt.name, got, l.open, tt.want)
 		}
@@ -31,7 +31,7 @@ func TestNameOf(t *testing.T) {
 // TestKeysOfOpenIncidentsDiffer: an incident does not take a former key that another open incident has now.
 func TestKeysOfOpenIncidentsDiffer(t *testing.T) {
 	open := []checker.Alert{{Keys: []string{"5", "4"}}, {Keys: []string{"4"}}, {Keys: []string{"3", "4"}}}
-	l := ledger{Memory: Memory{Sent: map[string]Entry{"4": {Severity: checker.Critical}}}, open: map[string]bool{}}
+	l := ledger{Sent: map[string]Entry{"4": {Severity: checker.Critical}}, open: map[string]bool{}}
 
 	for k := range open {
 		if got := l.nameOf(&open[k], open); got != open[k].Key() {
@@ -59,7 +59,7 @@ func TestFaultOfHAKeepsItsKey(t *testing.T) {
 	i := checker.Incident{Key: "ha/lrm", Since: since, Opened: since.Add(2 * time.Minute)}
 	sent := map[string]Entry{"1": {Severity: checker.Critical, By: 1, At: since.Add(40 * time.Second)}}
 
-	l := ledger{Memory: Memory{Sent: sent}, node: 2, open: map[string]bool{}}
+	l := ledger{Sent: sent, node: 2, open: map[string]bool{}}
 	open := listed(&checker.Report{Incidents: []checker.Incident{i}}).Alerts.Open
 	if got := l.nameOf(&open[0], open); got != i.Key {
 		t.Errorf("its messages have the key %s", got)
@@ -83,7 +83,7 @@ func TestOnlyTheSenderEases(t *testing.T) {
 		{"the sender is not heard, and has just sent", peerWithNotice(now.Add(-time.Minute), true), 5 * time.Second, false},
 	} {
 		sent := Entry{Severity: checker.Critical, By: 1, At: now.Add(-tt.ago)}
-		l := ledger{Memory: Memory{Sent: map[string]Entry{i.Key: sent}}, id: 7, node: 3}
+		l := ledger{Sent: map[string]Entry{i.Key: sent}, id: 7, node: 3}
 		s := Input{Report: listed(&checker.Report{At: now, Incidents: []checker.Incident{i}}), Peers: []checker.PeerView{tt.sender}}
 
 		if m, due := l.compare(now, &s.Report.Alerts.Open[0], i.Key, s); (due && m.Reason == Eased) != tt.eases {
@@ -96,5 +96,5 @@ func TestOnlyTheSenderEases(t *testing.T) {
 func peerWithNotice(at time.Time, open bool) checker.PeerView {
 	notice := mesh.Notice{Receiver: 7, Incident: "device", By: 1, Stands: open}
 
-	return checker.PeerView{PeerStatus: mesh.PeerStatus{Node: 1, Notices: []mesh.Notice{notice}}, At: at}
+	return checker.PeerView{Node: 1, Notices: []mesh.Notice{notice}, At: at}
 }

@@ -51,7 +51,7 @@ func (l *ledger) compare(now time.Time, a *checker.Alert, name string, s Input) 
 	repeats := notified && l.config.Repeat > 0 && now.Sub(e.At) >= l.config.Repeat
 	easeIsDue := (a.Repaired || now.Sub(e.At) >= policy.UpdateEvery) && !s.Report.Alerts.GoodNewsWaits
 	message := func(reason Reason) (due, bool) {
-		return due{Notification: Notification{Reason: reason, Severity: a.Severity, Phase: a.Phase}}, true
+		return due{Reason: reason, Severity: a.Severity, Phase: a.Phase}, true
 	}
 
 	pagedBefore := notified && e.Severity == checker.Critical
@@ -62,7 +62,7 @@ func (l *ledger) compare(now time.Time, a *checker.Alert, name string, s Input) 
 	case a.Held:
 		// The alert is muted, or is part of an outage. A receiver that deduplicates the notifications of all nodes still needs
 		// reminders at the old severity, because it would otherwise consider the alert resolved.
-		return due{Notification: Notification{Reason: Repeat, Severity: e.Severity, Phase: e.Phase}}, l.config.Everyone && repeats
+		return due{Reason: Repeat, Severity: e.Severity, Phase: e.Phase}, l.config.Everyone && repeats
 	case a.Worst < l.config.MinSeverity:
 	case update != nil && (a.Due || update.Phase == outage.PhaseFenced || pagedBefore):
 		// An update, such as a new phase of an outage, is sent at once. Fencing is reported even if the danger has already passed.

@@ -49,7 +49,7 @@ func TestEndHasItsOwnFences(t *testing.T) {
 	for _, o := range []*outage.Outage{{Key: "1", Since: timeOf(400)}, {Key: "3,4", Since: timeOf(10)}} {
 		o.Phase = outage.PhaseEnded
 		page := Entry{Severity: checker.Critical, Title: format.TextOf("a fault"), By: 1, At: timeOf(440), Since: timeOf(400), Phase: outage.PhaseRecovered}
-		l := ledger{Memory: Memory{Sent: map[string]Entry{"2": page}}, config: Config{SendResolved: true}}
+		l := ledger{Sent: map[string]Entry{"2": page}, config: Config{SendResolved: true}}
 
 		r := &checker.Report{At: timeOf(500), Node: checker.NodeRef{ID: 1}, Past: []checker.Incident{part, entry("1", 400, 498), earlier}, Outage: o}
 		l.update(r.At, Input{Report: r})
@@ -73,7 +73,7 @@ func TestOneAllClear(t *testing.T) {
 		"it is that of an earlier outage": {Entry{Phase: outage.PhaseRecovered, At: timeOf(10)}, true},
 		"the other message is a page":     {Entry{Phase: outage.PhaseSplit, At: timeOf(90)}, true},
 	} {
-		l := ledger{Memory: Memory{Sent: map[string]Entry{"2": page, "3": c.other}}, config: Config{SendResolved: true}, node: 1}
+		l := ledger{Sent: map[string]Entry{"2": page, "3": c.other}, config: Config{SendResolved: true}, node: 1}
 
 		if due := l.unsentUpdate(recovered, "2", page) != nil; due != c.due {
 			t.Errorf("%s: an all-clear is due: %v", name, due)

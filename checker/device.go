@@ -85,7 +85,7 @@ func (d *Device) Node(id uint32) DeviceNode {
 		}
 	}
 
-	return DeviceNode{NodeRef: NodeRef{ID: id}}
+	return DeviceNode{ID: id}
 }
 
 // Lost reports whether the node's problem costs it the vote of the device.

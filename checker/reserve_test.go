@@ -24,7 +24,7 @@ func loaded(nodes, guests int, available int64) (*proxmox.Placement, []NextFailu
 			Host: &placement.Host{Arch: "x86_64", Bridges: []string{"vmbr0"}, BridgesKnown: true},
 		})
 
-		group := placement.Group{Situation: placement.Situation{Node: ref.Name, State: placement.Started}}
+		group := placement.Group{Node: ref.Name, State: placement.Started}
 		for range guests {
 			d := placement.Demand{
 				ID: fmt.Sprint("vm:", 100+len(c.Demands)), Memory: 4 << 30, CPUs: 2, Bridges: []string{"vmbr0"}, Volumes: []placement.Volume{{Storage: "nas"}},

@@ -43,7 +43,7 @@ func Correct(text []byte) (corrected []byte, done []Correction) {
 	for _, s := range f.sections[1:] {
 		for _, i := range []int{s.open, s.close} {
 			if i >= 0 && comments[i] != "" {
-				found[i] = Correction{Problem: Problem{Key: s.path}}
+				found[i] = Correction{Key: s.path}
 			}
 		}
 

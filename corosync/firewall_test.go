@@ -13,7 +13,7 @@ import (
 func TestFirewall(t *testing.T) {
 	var addresses []corosync.Address
 	for link, pair := range []string{"10.0.0.1 10.0.0.2", "10.1.0.1 10.1.0.2", "10.2.0.1 10.2.0.2", "fe80::1%eno1 fd00::2"} {
-		for _, text := range strings.Fields(pair) {
+		for text := range strings.FieldsSeq(pair) {
 			addresses = append(addresses, corosync.Address{Link: link, Addr: netip.MustParseAddr(text)})
 		}
 	}

@@ -64,15 +64,15 @@ const maxWarnings = 200
 
 // refuse returns the error for a file with these problems. It adds a better hint to those caused by a damaged file.
 func refuse(problems []Problem, raw []byte) *ParseError {
-	nul := bytes.IndexByte(raw, 0)
+	before, _, ok := bytes.Cut(raw, []byte{0})
 	for i := range problems {
 		problems[i].Weight = Refusal
 		if input.IsUTF16(raw) {
 			problems[i].Hint = "the file is in UTF-16, as PowerShell saves it: convert it with iconv -f UTF-16 -t UTF-8"
-		} else if nul < 0 && bytes.Contains(raw, []byte("\r")) && bytes.Count(raw, []byte("\n")) <= 1 {
+		} else if !ok && bytes.Contains(raw, []byte("\r")) && bytes.Count(raw, []byte("\n")) <= 1 {
 			problems[i].Hint = "the lines end with CR alone, so Corosync reads them as one: save the file with LF"
-		} else if nul >= 0 {
-			line := 1 + bytes.Count(raw[:nul], []byte("\n"))
+		} else if ok {
+			line := 1 + bytes.Count(before, []byte("\n"))
 			problems[i].Hint = fmt.Sprintf("the file is damaged or not a corosync.conf: it contains NUL bytes, the first on line %d", line)
 		}
 	}

@@ -16,7 +16,7 @@ func (x *pair) beside() *probe.Prober {
 	if err != nil {
 		x.t.Fatal(err)
 	}
-	p.SetTargets([]probe.Target{{Path: probe.Path{Local: addrB, Remote: addrA}, From: 40000, Interval: 10 * time.Millisecond}})
+	p.SetTargets([]probe.Target{{Local: addrB, Remote: addrA, From: 40000, Interval: 10 * time.Millisecond}})
 	ctx, stop := context.WithCancel(x.t.Context())
 	x.t.Cleanup(stop)
 	x.wg.Go(func() {

@@ -46,7 +46,7 @@ func TestBurst(t *testing.T) {
 		p := run(probe.Config{Network: here, NewPacer: here.NewPacer, Wall: here.Wall, Key: key})
 		begin := time.Now()
 		p.SetTargets([]probe.Target{{
-			Path: probe.Path{Local: a, Remote: b}, From: 50000, Interval: every, FullInterval: every, FullSize: 1472, Burst: count,
+			Local: a, Remote: b, From: 50000, Interval: every, FullInterval: every, FullSize: 1472, Burst: count,
 		}})
 		time.Sleep(count*every + 20*every)
 		left := time.Since(begin)

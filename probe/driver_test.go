@@ -176,7 +176,7 @@ func loopback(t *testing.T, n probe.Network, addrs ...netip.Addr) *probe.Prober 
 	}
 	time.Sleep(100 * time.Millisecond) // both probers listen, so the first probe is not lost
 	for i, p := range out {
-		p.SetTargets([]probe.Target{{Path: probe.Path{Local: addrs[i], Remote: addrs[1-i]}}})
+		p.SetTargets([]probe.Target{{Local: addrs[i], Remote: addrs[1-i]}})
 	}
 	return out[0]
 }

@@ -37,8 +37,8 @@ func TestOnlyIPv4IsMarked(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.SetTargets([]probe.Target{
-			{Path: probe.Path{Local: probe4, Remote: addr("192.0.2.9")}, TOS: 0xb8},
-			{Path: probe.Path{Local: probe6, Remote: addr("2001:db8::9")}, TOS: 0xb8},
+			{Local: probe4, Remote: addr("192.0.2.9"), TOS: 0xb8},
+			{Local: probe6, Remote: addr("2001:db8::9"), TOS: 0xb8},
 		})
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)

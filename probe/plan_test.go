@@ -45,9 +45,7 @@ func mesh(peers, links int) []probe.Target {
 	for l := range links {
 		for n := range peers {
 			out = append(out, probe.Target{
-				Path: probe.Path{
-					Local: netip.AddrFrom4([4]byte{10, 0, byte(l), 1}), Remote: netip.AddrFrom4([4]byte{10, 0, byte(l), byte(2 + n)}),
-				},
+				Local: netip.AddrFrom4([4]byte{10, 0, byte(l), 1}), Remote: netip.AddrFrom4([4]byte{10, 0, byte(l), byte(2 + n)}),
 				FullSize: 1472,
 			})
 		}
@@ -107,7 +105,7 @@ func TestPlanIsExecuted(t *testing.T) {
 					times[k.At.Sub(begin)%(50*time.Millisecond)]++
 				}
 			})
-			target := probe.Target{Path: probe.Path{Local: addrA, Remote: addrB}, FullSize: 1472}
+			target := probe.Target{Local: addrA, Remote: addrB, FullSize: 1472}
 			p.SetTargets([]probe.Target{target})
 			done := make(chan error)
 			ctx, cancel := contextWithCancel(t)

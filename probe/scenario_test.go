@@ -64,7 +64,7 @@ func (x *pair) close() {
 
 func (x *pair) target(i int) probe.Target {
 	a := [2]netip.Addr{addrA, addrB}
-	return probe.Target{Path: probe.Path{Local: a[i], Remote: a[1-i]}, FullSize: 1472}
+	return probe.Target{Local: a[i], Remote: a[1-i], FullSize: 1472}
 }
 
 // start starts one of the two probers; edit may change its configuration.

@@ -78,7 +78,7 @@ func TestHolesOnLoopback(t *testing.T) {
 			a := netip.AddrFrom4([4]byte{127, byte(1 + pid>>8%250), byte(pid), byte(2*i + 101)})
 			sick := &sickNetwork{Network: udp.Network{}, rng: rand.New(rand.NewPCG(3, uint64(i)))}
 			p := loopback(t, sick, a, a.Next())
-			p.SetTargets([]probe.Target{{Path: probe.Path{Local: a, Remote: a.Next()}, FullSize: 1472}})
+			p.SetTargets([]probe.Target{{Local: a, Remote: a.Next(), FullSize: 1472}})
 			h.play(t, p, time.Minute, func(out, back simnet.Link) { sick.set(a, out, back) })
 		})
 	}

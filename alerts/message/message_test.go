@@ -97,7 +97,7 @@ func TestTarget(t *testing.T) {
 
 func hosts(names ...string) (c checker.Cluster) {
 	for _, name := range names {
-		c.Nodes = append(c.Nodes, checker.Node{NodeRef: checker.NodeRef{Name: name}})
+		c.Nodes = append(c.Nodes, checker.Node{Name: name})
 	}
 	return c
 }

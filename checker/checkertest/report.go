@@ -4,6 +4,7 @@ package checkertest
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -47,9 +48,9 @@ func (c Cluster) node(i int) checker.Node {
 	first := (site*c.Nodes + c.Sites - 1) / c.Sites
 	name := c.Prefix + string(rune('a'+site))
 
-	n := checker.Node{Votes: 1, Local: i == 0, Member: checker.Yes, Reach: checker.ReachUp, Agent: checker.AgentHeard}
-	n.ID = uint32(i + 1)
-	n.Name = fmt.Sprint(name, i+1-first)
+	n := checker.Node{Votes: 1, Local: i == 0, Member: checker.Yes, Reach: checker.ReachUp, Agent: checker.AgentHeard,
+		ID:   uint32(i + 1),
+		Name: fmt.Sprint(name, i+1-first)}
 	if c.Sites > 1 {
 		n.Site = name
 	}
@@ -65,8 +66,8 @@ func placementOf(nodes []checker.Node) *placement.Cluster {
 
 		c.Nodes = append(c.Nodes, placement.Node{Name: n.Name})
 		c.Guests = append(c.Guests,
-			placement.Group{Situation: placement.Situation{Node: n.Name, State: placement.Started}, IDs: []string{id(0), id(1), id(2)}},
-			placement.Group{Situation: placement.Situation{Node: n.Name}, IDs: []string{id(3)}})
+			placement.Group{Node: n.Name, State: placement.Started, IDs: []string{id(0), id(1), id(2)}},
+			placement.Group{Node: n.Name, IDs: []string{id(3)}})
 	}
 
 	return c
@@ -253,13 +254,14 @@ func (c Cluster) addDevice(r *checker.Report, state State) {
 
 // trouble returns an open incident.
 func trouble(since time.Time, cause checker.Cause, severity checker.Severity, key, fault, past string, effects ...incident.Effect) checker.Incident {
-	title := fault
+	var title strings.Builder
+	title.WriteString(fault)
 	for _, e := range effects {
-		title += "; " + e.Text.String()
+		title.WriteString("; " + e.Text.String())
 	}
 
 	return checker.Incident{
-		Key: key, Title: format.TextOf(title), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), LastEvidence: since.Add(time.Second),
+		Key: key, Title: format.TextOf(title.String()), Cause: cause, Severity: severity, Worst: severity, Since: since, Opened: since.Add(time.Second), LastEvidence: since.Add(time.Second),
 		Kind: incident.Kind(cause.String()), Fault: incident.Fault{Text: format.TextOf(fault), Past: format.TextOf(past)}, Effects: effects,
 		Timeline: []incident.Event{
 			{At: since, Kind: incident.EventFirstSign, What: "first sign"}, {At: since.Add(time.Second), Kind: incident.EventSeverity, What: severity.String()},

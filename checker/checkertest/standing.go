@@ -13,8 +13,8 @@ import (
 // standing returns the Standing of a Report. Its failures come from the real engine.
 func (c Cluster) standing(r *checker.Report, state State) *checker.ClusterStatus {
 	present := &whatif.Present{}
-	engine := whatif.Cluster{Present: present}
-	engine.Quorum = votequorum.Config{Provider: r.Quorum.Provider, NodeVotes: map[uint32]int{}}
+	engine := whatif.Cluster{Present: present,
+		Quorum: votequorum.Config{Provider: r.Quorum.Provider, NodeVotes: map[uint32]int{}}}
 
 	if c.Device {
 		engine.Quorum.Device = &votequorum.Device{Host: r.Device.Host, Algorithm: r.Device.Algorithm, Votes: r.Device.Votes}

@@ -57,7 +57,7 @@ func (l *Logs) findFencing() {
 		}
 		absent := newNode(name)
 		absent.id = l.configuredID(name)
-		e := end{node: absent, Reset: Reset{At: s.At, By: ByFencing}, gone: s.At, proof: s}
+		e := end{node: absent, At: s.At, By: ByFencing, gone: s.At, proof: s}
 		l.fencedAsMember(&e)
 		l.fenced = append(l.fenced, e)
 	}
@@ -104,7 +104,7 @@ func (l *Logs) fence(n *node, proof *sign) {
 		if at.IsZero() {
 			at = proof.At
 		}
-		n.ends = append(n.ends, end{node: n, Reset: Reset{At: at}})
+		n.ends = append(n.ends, end{node: n, At: at})
 		slices.SortStableFunc(n.ends, func(a, b end) int { return a.At.Compare(b.At) })
 		e = &n.ends[slices.IndexFunc(n.ends, func(o end) bool { return o.At.Equal(at) })]
 	case e.By == ByShutdown && !e.Likely, e.By == BySBD && proof.node != n:

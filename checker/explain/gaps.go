@@ -174,7 +174,7 @@ func (u *unknownLines) add(n *node, e logs.Event, row *meaning) {
 		return
 	}
 
-	line := &unknownLine{sign: sign{Event: e, row: row, node: n, last: e.At, count: 1}, alarming: row != nil || e.Alarming()}
+	line := &unknownLine{Event: e, row: row, node: n, last: e.At, count: 1, alarming: row != nil || e.Alarming()}
 	if line.alarming {
 		line.addBurst(e)
 	}

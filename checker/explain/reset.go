@@ -172,7 +172,7 @@ func (n *node) bootBegin(s *sign) time.Time {
 
 // endOf determines how the boot ended that has its lines from begun to last. next is the following boot, or zero.
 func (l *Logs) endOf(n *node, begun, last, next time.Time) end {
-	e := end{node: n, Reset: Reset{At: last, By: ByStop, Back: next}, gone: last.Add(-clockNoise)}
+	e := end{node: n, At: last, By: ByStop, Back: next, gone: last.Add(-clockNoise)}
 	recent := func(d time.Duration, kinds ...logs.Kind) *sign {
 		return n.first(instants.Later(begun, last.Add(-d)), last, kinds...)
 	}

@@ -22,7 +22,7 @@ func trips(ms ...int) (h stats.Histogram) {
 }
 
 func statsWindow() stats.Window {
-	return stats.Window{Covered: Step, Counters: stats.Counters{Sent: 300, Lost: 3, LostForward: 2}, WorstGap: 40 * time.Millisecond}
+	return stats.Window{Covered: Step, Sent: 300, Lost: 3, LostForward: 2, WorstGap: 40 * time.Millisecond}
 }
 
 // run adds a point of one path for each step, and writes every five minutes, as an agent does.
@@ -197,7 +197,7 @@ func TestNoFile(t *testing.T) {
 }
 
 func FuzzPoints(f *testing.F) {
-	p := NewPath(begin, stats.Window{Covered: Step, Counters: stats.Counters{Sent: 300}}, trips(1, 5, 100))
+	p := NewPath(begin, stats.Window{Covered: Step, Sent: 300}, trips(1, 5, 100))
 	f.Add(p.append(nil, begin))
 	f.Add([]byte{1, 1, 0})
 	f.Add([]byte{20})
@@ -221,7 +221,7 @@ func BenchmarkWrite(b *testing.B) {
 	for b.Loop() {
 		for range 20 {
 			for i := range 93 {
-				h.Add(Series{Peer: uint32(i/3) + 2, Link: i % 3}, NewPath(at, stats.Window{Covered: Step, Counters: stats.Counters{Sent: 300}}, trips(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)))
+				h.Add(Series{Peer: uint32(i/3) + 2, Link: i % 3}, NewPath(at, stats.Window{Covered: Step, Sent: 300}, trips(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)))
 			}
 			at = at.Add(Step)
 		}

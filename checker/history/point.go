@@ -104,7 +104,7 @@ func NewPath(at time.Time, w stats.Window, trips stats.Histogram) Point {
 func (p *Point) Path() (stats.Window, stats.Histogram) {
 	return stats.Window{
 		Covered: p.Length.Duration(), WorstGap: p.WorstGap.Duration(),
-		Counters: stats.Counters{Sent: p.Sent, Received: p.Sent - min(p.Lost, p.Sent), Lost: p.Lost, LostForward: p.LostForward, LostBackward: p.LostBackward},
+		Sent: p.Sent, Received: p.Sent - min(p.Lost, p.Sent), Lost: p.Lost, LostForward: p.LostForward, LostBackward: p.LostBackward,
 	}, p.trips
 }
 

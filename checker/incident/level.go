@@ -57,7 +57,7 @@ func (i *Incident) seeSymptom(e *Evidence, x Symptom) {
 		seen(policy.Wait, policy.Nothing)
 	case Stall:
 		if x.Severity >= Warning {
-			i.see(policy.Episode{Kind: policy.Stall, Span: policy.Span{From: e.Now, To: e.Now}, Size: format.Seconds(x.Gap)})
+			i.see(policy.Episode{Kind: policy.Stall, From: e.Now, To: e.Now, Size: format.Seconds(x.Gap)})
 		}
 	case MTU, Flows:
 		seen(policy.Loss, policy.Spare)
@@ -83,7 +83,7 @@ func (i *Incident) seeSilence(e *Evidence, x Symptom) {
 }
 
 func (i *Incident) seeGap(end time.Time, length time.Duration) {
-	i.see(policy.Episode{Kind: policy.Gap, Span: policy.Span{From: end.Add(-length), To: end}, Size: format.Seconds(length)})
+	i.see(policy.Episode{Kind: policy.Gap, From: end.Add(-length), To: end, Size: format.Seconds(length)})
 }
 
 // seeLastingFaults notes the episodes that no single symptom shows.
@@ -104,7 +104,7 @@ func (i *Incident) seeLastingFaults(e *Evidence, past policy.Record) {
 		if i.Queue.InUse {
 			cost = policy.Hinders
 		}
-		i.see(policy.Episode{Kind: policy.Wait, Span: policy.Span{From: e.Now, To: e.Now}, Size: i.Queue.Wait, Cost: cost})
+		i.see(policy.Episode{Kind: policy.Wait, From: e.Now, To: e.Now, Size: i.Queue.Wait, Cost: cost})
 	}
 
 	if len(i.Among(e.TooBadForHA)) > 0 {

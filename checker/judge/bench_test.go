@@ -48,8 +48,8 @@ func windows(sent, lost uint64) []stats.Window {
 	for _, length := range []time.Duration{time.Second, 10 * time.Second, time.Minute, 10 * time.Minute, time.Hour} {
 		scale := float64(length) / float64(time.Minute)
 		n, k := uint64(float64(sent)*scale), uint64(float64(lost)*scale)
-		w := stats.Window{Length: length, Covered: length, WorstGap: 2 * interval, Jitter: 100 * time.Microsecond, Bursts: make([]uint64, 8)}
-		w.Counters = stats.Counters{Sent: n, Received: n - k, Lost: k, LostForward: k}
+		w := stats.Window{Length: length, Covered: length, WorstGap: 2 * interval, Jitter: 100 * time.Microsecond, Bursts: make([]uint64, 8),
+			Sent: n, Received: n - k, Lost: k, LostForward: k}
 		w.Bursts[0] = k
 		w.RTT = stats.Quantiles{Count: n - k, Min: 4 * time.Millisecond, P50: rtt, P90: rtt, P99: 6 * time.Millisecond, P999: 7 * time.Millisecond, Max: 8 * time.Millisecond, Mean: rtt}
 		ws = append(ws, w)

@@ -165,8 +165,7 @@ func TestSchemaDocumented(t *testing.T) {
 		seen[ty] = true
 		section = sectionOf(ty, section)
 		text := sections[section]
-		for i := range ty.NumField() {
-			f := ty.Field(i)
+		for f := range ty.Fields() {
 			if !f.IsExported() && !f.Anonymous || f.Tag.Get("json") == "-" { // It is not in the JSON.
 				continue
 			}

@@ -394,8 +394,8 @@ func countValues(v reflect.Value, seen map[uintptr]bool) int {
 	case reflect.Interface:
 		count += countValues(v.Elem(), seen)
 	case reflect.Struct:
-		for k := range v.NumField() {
-			count += countValues(v.Field(k), seen)
+		for _, field := range v.Fields() {
+			count += countValues(field, seen)
 		}
 	case reflect.Slice, reflect.Array:
 		for k := range v.Len() {

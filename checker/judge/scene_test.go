@@ -277,10 +277,9 @@ func (s *scene) views() []checker.PeerView {
 		}
 		due := s.now.Truncate(500*time.Millisecond) + time.Duration(n.id)*10*time.Millisecond
 		if n.agentDead < 0 && s.reachable(n.id) && !n.frozen && s.now >= due && n.lastView.At.Before(s.start.Add(due)) || n.lastView.At.IsZero() {
-			v := checker.PeerView{At: s.start.Add(s.now), PeerStatus: mesh.PeerStatus{
+			v := checker.PeerView{At: s.start.Add(s.now),
 				Node: n.id, Sequence: uint32((s.now-n.restarts)/frame) + 1, Interval: interval, Corosync: !n.noCorosync, Hangs: n.hangs, Quorate: true, Token: s.token,
-				ConfigVersion: 3, Leaving: n.leaving, Pause: n.pause,
-			}}
+				ConfigVersion: 3, Leaving: n.leaving, Pause: n.pause}
 			for _, m := range s.nodes {
 				if m.id == n.id {
 					continue

@@ -236,8 +236,8 @@ func (known hashes) of(v reflect.Value) uint64 {
 		add(maphash.String(fingerprintSeed, v.String()))
 
 	case kind == reflect.Struct:
-		for i := range v.NumField() {
-			add(known.of(v.Field(i)))
+		for _, field := range v.Fields() {
+			add(known.of(field))
 		}
 	case kind == reflect.Slice, kind == reflect.Array:
 		for i := range v.Len() {

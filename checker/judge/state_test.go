@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/judge"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
-	"github.com/quorumwatch/quorumwatch/checker/outage"
 )
 
 // TestResumeKeepsCountdown restarts an agent whose last Step expected a fence in 50 s, and at the latest in 60 s.
@@ -23,7 +22,7 @@ func TestResumeKeepsCountdown(t *testing.T) {
 			var s judge.State
 			s.Incidents.At = written
 			s.HA.Resets = []facts.ResetState{{
-				Reset:  outage.Reset{Node: 2, Since: written.Add(-10 * time.Second), At: written.Add(50 * time.Second)},
+				Node: 2, Since: written.Add(-10 * time.Second), At: written.Add(50 * time.Second),
 				Latest: written.Add(time.Minute),
 			}}
 

@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
-	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
 // hostInputs is what lint reads on a node and may fail to find, with the words for that.
@@ -39,7 +38,7 @@ func someHost(t *testing.T, seed uint64) Input {
 		in.Interfaces = append(in.Interfaces, i)
 
 		for _, node := range []uint32{2, 3} {
-			in.Routes = append(in.Routes, Route{Link: link, Node: node, Route: route.Route{Interface: oneOf(i.Name, i.Name, "wg0")}})
+			in.Routes = append(in.Routes, Route{Link: link, Node: node, Interface: oneOf(i.Name, i.Name, "wg0")})
 		}
 	}
 

@@ -2,6 +2,7 @@ package period_test
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -183,9 +184,7 @@ func TestRoundTrips(t *testing.T) {
 func TestLines(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 5))
 	record := line{near: 2, far: 2, phases: []phase{{lasts: 2 * time.Minute, loss: 0.01}}}.record(rng)
-	for p, s := range (line{near: 1, far: 1, phases: []phase{{lasts: 2 * time.Minute, loss: 0.2, oneWay: true}}}).record(rng).Paths {
-		record.Paths[p] = s
-	}
+	maps.Copy(record.Paths, (line{near: 1, far: 1, phases: []phase{{lasts: 2 * time.Minute, loss: 0.2, oneWay: true}}}).record(rng).Paths)
 	for p, s := range (line{near: 1, far: 1, phases: []phase{{lasts: time.Minute, loss: 0.2}, {lasts: time.Minute, down: true}}}).record(rng).Paths {
 		p.Link = 1
 		record.Paths[p] = s

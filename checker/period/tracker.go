@@ -137,7 +137,7 @@ func (t *Tracker) regroup(record *trace.Trace) {
 			t.links = append(t.links, &link{})
 		}
 		l := t.links[len(t.links)-1]
-		l.tracks = append(l.tracks, cmp.Or(known[p], &track{Course: Course{Path: p}, next: t.next}))
+		l.tracks = append(l.tracks, cmp.Or(known[p], &track{Path: p, next: t.next}))
 	}
 }
 

@@ -186,7 +186,7 @@ func (s *State) repair(action whatif.Action) (string, error) {
 		return "", err
 	}
 
-	for i := len(needed) - 1; i >= 0; i-- {
+	for i := range slices.Backward(needed) {
 		fewer := slices.Delete(slices.Clone(needed), i, i+1)
 		enough, err := harmless(fewer)
 		if err != nil {

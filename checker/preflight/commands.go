@@ -26,12 +26,13 @@ const (
 )
 
 func haManager(words ...string) string {
-	command := "ha-manager"
+	var command strings.Builder
+	command.WriteString("ha-manager")
 	for _, word := range words {
-		command += " " + input.ShellWord(word)
+		command.WriteString(" " + input.ShellWord(word))
 	}
 
-	return command
+	return command.String()
 }
 
 func setState(id, state string) string { return haManager("set", id, "--state", state) }

@@ -114,7 +114,7 @@ func TestGuestWords(t *testing.T) {
 			r.HA.Placement = &cluster{
 				Policy: placement.Conditional, Workers: 4,
 				Nodes:  []placement.Node{{Name: "a1"}, {Name: "a2"}, {Name: "b1"}, {Name: "b2"}},
-				Guests: []placement.Group{{Situation: placement.Situation{Node: "a1", State: placement.Started}, IDs: []string{"vm:100"}}},
+				Guests: []placement.Group{{Node: "a1", State: placement.Started, IDs: []string{"vm:100"}}},
 			}
 			checkertest.Equip(r.HA.Placement)
 			for _, change := range test.changes {
@@ -247,7 +247,7 @@ func TestNoout(t *testing.T) {
 func TestStepsWithCeph(t *testing.T) {
 	r := checkertest.Report(now, checkertest.Healthy, 4, 2)
 	r.HA.Placement = &placement.Cluster{
-		Guests: []placement.Group{{Situation: placement.Situation{Node: "a1", Target: "a2", State: placement.Started}, IDs: []string{"vm:100"}}},
+		Guests: []placement.Group{{Node: "a1", Target: "a2", State: placement.Started, IDs: []string{"vm:100"}}},
 	}
 
 	s, err := FromReport(confOf(t, r, true), checkertest.WithOwnMachine(r), now)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/internal/input"
@@ -101,22 +102,23 @@ func (p part) set(q *Question, values []string) (rest []string) {
 
 // Usage returns the subcommand with its arguments, such as "link N [NODE]".
 func (k Kind) Usage() string {
-	usage := k.Name
+	var usage strings.Builder
+	usage.WriteString(k.Name)
 	for _, p := range k.parts {
 		switch {
 		case p.flag != nil:
 		case p.list != nil && p.optional:
-			usage += " [" + p.word + "...]"
+			usage.WriteString(" [" + p.word + "...]")
 		case p.list != nil:
-			usage += " " + p.word + "..."
+			usage.WriteString(" " + p.word + "...")
 		case p.optional:
-			usage += " [" + p.word + "]"
+			usage.WriteString(" [" + p.word + "]")
 		default:
-			usage += " " + p.word
+			usage.WriteString(" " + p.word)
 		}
 	}
 
-	return usage
+	return usage.String()
 }
 
 // Arity returns the least and the greatest number of arguments. The latter is math.MaxInt if there is no limit.
@@ -168,17 +170,18 @@ func KindOf(q Question) Kind {
 func Command(q Question) string {
 	k := KindOf(q)
 
-	line := "quorumwatch preflight " + k.Name
+	var line strings.Builder
+	line.WriteString("quorumwatch preflight " + k.Name)
 	for _, p := range k.parts {
 		if p.flag != nil {
 			continue
 		}
 		for _, value := range p.get(q) {
-			line += " " + input.ShellWord(value)
+			line.WriteString(" " + input.ShellWord(value))
 		}
 	}
 
-	return line
+	return line.String()
 }
 
 var errSeveral = errors.New("this URL contains several questions; ask one at a time")

@@ -53,7 +53,7 @@ func TestStepsFitHA(t *testing.T) {
 	} {
 		r := checkertest.Report(now, checkertest.Healthy, 3, 2)
 		r.Proxmox = &checker.ProxmoxView{HAVersion: test.version}
-		r.HA.Placement.Guests = []placement.Group{{Situation: placement.Situation{Node: "a1", State: placement.Started}, IDs: []string{"vm:100"}}}
+		r.HA.Placement.Guests = []placement.Group{{Node: "a1", State: placement.Started, IDs: []string{"vm:100"}}}
 		test.change(r.HA.Placement)
 
 		s, err := FromReport(confOf(t, r, false), checkertest.WithOwnMachine(r), now)

@@ -27,7 +27,7 @@ func TestSiteNames(t *testing.T) {
 
 		for site := range strings.SplitSeq(layout, "|") {
 			first := len(nodes)
-			for _, name := range strings.Fields(site) {
+			for name := range strings.FieldsSeq(site) {
 				id := uint32(len(nodes) + 1)
 				for i, other := range nodes {
 					rtt := 5 * time.Millisecond

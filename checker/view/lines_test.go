@@ -10,7 +10,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/view"
-	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
 
 // minuteWith returns the window of a minute that has lost some of its 1,200 probes.
@@ -21,7 +20,7 @@ func minuteWith(forward, backward, unknown uint64, gap time.Duration) checker.Wi
 
 	return checker.Window{
 		Length: checker.Seconds(time.Minute), Covered: checker.Seconds(time.Minute), WorstGap: checker.Seconds(gap),
-		Counters:  stats.Counters{Sent: probes, Received: probes - lost, Lost: lost, LostForward: forward, LostBackward: backward},
+		Sent: probes, Received: probes - lost, Lost: lost, LostForward: forward, LostBackward: backward,
 		LossRatio: float64(lost) / probes, Jitter: checker.Seconds(45 * time.Millisecond),
 	}
 }

@@ -33,7 +33,7 @@ func TestOrderOfRepair(t *testing.T) {
 	} {
 		r := checkertest.Report(now, checkertest.Split, 5, 2)
 		r.Incidents = nil
-		for _, key := range strings.Fields(given) {
+		for key := range strings.FieldsSeq(given) {
 			i := all[key]
 			i.Key = key
 			r.Incidents = append(r.Incidents, i)

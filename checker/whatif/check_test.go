@@ -172,7 +172,7 @@ func TestDeadLinkIsNoHole(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		full := FullSize{Node: 2, Bytes: 1500, Last: 10 * time.Second, Probes: Probes{Sent: 10, Received: uint64(10-dead.Seconds()) % 10}}
+		full := FullSize{Node: 2, Bytes: 1500, Last: 10 * time.Second, Sent: 10, Received: uint64(10-dead.Seconds()) % 10}
 		paths := pathsOf(&Measured{Cluster: c, Local: 1, Trace: x, Full: []FullSize{full}})
 		if got := paths[0].blackHole(); got != hole {
 			t.Errorf("dead for %v: hole %v", dead, got)

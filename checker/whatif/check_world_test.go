@@ -121,7 +121,7 @@ func (w measuredWorld) path(in *Measured, i, link int, rng *rand.Rand) {
 		home.Append(slots, fate(lostBack))
 	}
 	if !w.silent {
-		full := FullSize{Node: node, Link: link, Bytes: 1500, Probes: Probes{Sent: uint64(w.length / (500 * time.Millisecond))}}
+		full := FullSize{Node: node, Link: link, Bytes: 1500, Sent: uint64(w.length / (500 * time.Millisecond))}
 		if !w.hole {
 			full.Received = full.Sent
 		}

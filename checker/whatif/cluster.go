@@ -105,7 +105,7 @@ func ReadSites(texts []string) (sites map[string]string, nodes []string, err err
 			}
 			continue
 		}
-		for _, part := range strings.Split(text, ",") {
+		for part := range strings.SplitSeq(text, ",") {
 			name, number, _ := strings.Cut(strings.Replace(part, "=", ":", 1), ":")
 			n, err := strconv.Atoi(number)
 			if err != nil || name == "" {

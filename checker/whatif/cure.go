@@ -20,7 +20,7 @@ func (c Cluster) Cure(losses map[int]float64, helps func(model.Cluster) bool) []
 		measured.Links = append(measured.Links, Loss{Link: l.Number, Loss: losses[l.Number]})
 	}
 
-	j := &judge{Input: Input{Cluster: c, Runs: DefaultRuns, Propose: true}}
+	j := &judge{Cluster: c, Runs: DefaultRuns, Propose: true}
 	var now *Setting
 
 	for _, x := range c.timers(measured) {
@@ -88,14 +88,15 @@ func (r *Report) awaitMeasurement() {
 
 // faultWithOutlook words the fault of an incident, and how often it costs the token.
 func faultWithOutlook(i *incident.Incident) string {
-	text := i.Fault.Text.String()
+	var text strings.Builder
+	text.WriteString(i.Fault.Text.String())
 	for _, e := range i.Effects {
 		if e.Kind == incident.EffectOutlook {
-			text += "; " + e.Text.String()
+			text.WriteString("; " + e.Text.String())
 		}
 	}
 
-	return text
+	return text.String()
 }
 
 // cureText words a cure as the agents do.

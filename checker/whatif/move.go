@@ -196,23 +196,23 @@ func (r *route) remedies() []candidate {
 	for slices.Contains(r.places, third) {
 		third += "2"
 	}
-	out = append(out, candidate{Changes: Changes{Add: []string{"SPARE:" + third}}, text: "add a spare node at another site"})
+	out = append(out, candidate{Add: []string{"SPARE:" + third}, text: "add a spare node at another site"})
 	for _, site := range r.places {
-		out = append(out, candidate{Changes: Changes{Add: []string{"SPARE:" + site}}, text: "add a spare node at site " + site})
+		out = append(out, candidate{Add: []string{"SPARE:" + site}, text: "add a spare node at site " + site})
 	}
 
 	if d := r.Quorum.Device; d == nil {
 		name := r.Nodes[r.moves[0].node].Name
-		out = append(out, candidate{Changes: Changes{Votes: []string{name + "=2"}}, text: "give " + name + " a second vote"})
+		out = append(out, candidate{Votes: []string{name + "=2"}, text: "give " + name + " a second vote"})
 	} else if d.Algorithm != votequorum.LMS {
 		text := "use the algorithm lms for the QDevice, which then must not fail while a node is off"
-		out = append(out, candidate{Changes: Changes{Device: d.Host + ":lms"}, text: text})
+		out = append(out, candidate{Device: d.Host + ":lms", text: text})
 	}
 
 	if len(r.Links) == 1 {
 		for _, x := range slices.Clone(out) {
 			if x.Links == 0 {
-				out = append(out, x.and(candidate{Changes: Changes{Links: 2}, text: "add a second link"}))
+				out = append(out, x.and(candidate{Links: 2, text: "add a second link"}))
 			}
 		}
 	}

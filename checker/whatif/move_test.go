@@ -298,7 +298,7 @@ func TestMoveAgainstAllOrders(t *testing.T) {
 		tr := generateTrip(rand.New(rand.NewPCG(seed, 5)))
 		c, change := tr.question(t)
 
-		way, err := (&judge{Input: Input{Cluster: c}}).findWay(change)
+		way, err := (&judge{Cluster: c}).findWay(change)
 		if err != nil {
 			t.Fatalf("seed %d: %+v: %v", seed, tr, err)
 		}
@@ -359,14 +359,14 @@ func TestMoveOfManyNodes(t *testing.T) {
 	for _, name := range names[32:] {
 		change.Move = append(change.Move, name+":c")
 	}
-	if way, err := (&judge{Input: Input{Cluster: c}}).findWay(change); err != nil || !way.Safe || len(way.Steps) != 32 {
+	if way, err := (&judge{Cluster: c}).findWay(change); err != nil || !way.Safe || len(way.Steps) != 32 {
 		t.Errorf("got %+v, %v", way, err)
 	}
 
 	if err := c.TakeDown("link0:b"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (&judge{Input: Input{Cluster: c}}).findWay(change); err == nil || !strings.Contains(err.Error(), "too many orders") {
+	if _, err := (&judge{Cluster: c}).findWay(change); err == nil || !strings.Contains(err.Error(), "too many orders") {
 		t.Errorf("with a fault at each node: %v", err)
 	}
 }

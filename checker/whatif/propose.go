@@ -47,7 +47,7 @@ func (c candidate) and(d candidate) candidate {
 func (c candidate) shiftsVotes() bool { return c.Device != "" || len(c.Add)+len(c.Move) > 0 }
 
 func set(text string, edits ...string) candidate {
-	return candidate{Changes: Changes{Set: edits}, text: text}
+	return candidate{Set: edits, text: text}
 }
 
 // String returns the change in words.
@@ -76,8 +76,8 @@ func (c candidate) String() string {
 func search(candidates []candidate, before []WeakPoint, try func(candidate) ([]WeakPoint, error)) (out []Proposal) {
 	helps := func(x candidate) (p Proposal) {
 		if after, err := try(x); err == nil { // otherwise the change is not possible
-			p = Proposal{Text: x.String(), Change: x.Changes.String(), changes: x.Changes}
-			p.Effect = compare(before, after)
+			p = Proposal{Text: x.String(), Change: x.Changes.String(), changes: x.Changes,
+				Effect: compare(before, after)}
 		}
 		return p
 	}
@@ -278,10 +278,10 @@ func (c *Cluster) layouts(balances ...candidate) []candidate {
 	out := corrections(c.Conf, c.Conf.Warnings)
 	down := c.named(c.Down)
 	for _, name := range down {
-		out = append(out, candidate{Changes: Changes{Remove: []string{name}}, text: "remove " + name + " from the cluster, if it will not return"})
+		out = append(out, candidate{Remove: []string{name}, text: "remove " + name + " from the cluster, if it will not return"})
 	}
 	if len(down) > 1 {
-		out = append(out, candidate{Changes: Changes{Remove: down}, text: "remove " + format.List(down) + " from the cluster, if they will not return"})
+		out = append(out, candidate{Remove: down, text: "remove " + format.List(down) + " from the cluster, if they will not return"})
 	}
 	if d := c.Quorum.Device; d != nil && c.Watchdog > 0 {
 		out = append(out, set("reduce the QDevice's sync_timeout to the watchdog timeout of SBD", fmt.Sprintf("quorum.device.sync_timeout=%d", c.Watchdog.Milliseconds())))
@@ -299,14 +299,14 @@ func (c *Cluster) layouts(balances ...candidate) []candidate {
 		out = append(out, deviceApart)
 	}
 	if len(c.Links) == 1 {
-		second := candidate{Changes: Changes{Links: 2}, text: "add a second link over other switches and another route, free of guests and migrations"}
+		second := candidate{Links: 2, text: "add a second link over other switches and another route, free of guests and migrations"}
 		if c.Conf.Transport != "knet" {
 			second.Set = []string{"totem.transport="}
 		}
 		out = append(out, second)
 	}
 	for _, s := range c.Shared {
-		out = append(out, candidate{Changes: Changes{Links: len(c.Links) + 1}, text: "add another link that does not use " + s.Name})
+		out = append(out, candidate{Links: len(c.Links) + 1, text: "add another link that does not use " + s.Name})
 	}
 	return out
 }

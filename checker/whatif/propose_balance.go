@@ -52,11 +52,11 @@ func (c *Cluster) balances(fixed []string) (out []candidate) {
 
 // newDevice returns the change that sets up a QDevice. votequorum refuses most options in combination with it.
 func (c *Cluster) newDevice() candidate {
-	return candidate{Changes: Changes{Device: "HOST", Set: quorumOptions(c.Conf)}, text: "add a QDevice at a separate site"}
+	return candidate{Device: "HOST", Set: quorumOptions(c.Conf), text: "add a QDevice at a separate site"}
 }
 
 // deviceApart takes the server of the QDevice out of the sites.
-var deviceApart = candidate{Changes: Changes{DeviceApart: true}, text: "move the QDevice's server to a separate site"}
+var deviceApart = candidate{DeviceApart: true, text: "move the QDevice's server to a separate site"}
 
 // siteSizes returns the number of nodes at each site.
 func (c *Cluster) siteSizes() map[string]int {
@@ -81,7 +81,7 @@ func newNodes(count int, site string) (x candidate) {
 	case 0:
 		return x
 	case 1:
-		return candidate{Changes: Changes{Add: []string{"NODE:" + site}}, text: "add a node at site " + site}
+		return candidate{Add: []string{"NODE:" + site}, text: "add a node at site " + site}
 	}
 
 	for i := range count {

@@ -17,7 +17,7 @@ func proposalFor(t *testing.T, haVersion string) Proposal {
 		t.Fatal(err)
 	}
 
-	j := &judge{Input: Input{Cluster: c, HAVersion: haVersion}}
+	j := &judge{Cluster: c, HAVersion: haVersion}
 	p, _, err := j.proposalOf(Changes{Set: []string{"totem.token=5000"}})
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestOrderOfRestarts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j := &judge{Input: Input{Cluster: c, HAVersion: "5.2.8"}}
+	j := &judge{Cluster: c, HAVersion: "5.2.8"}
 
 	for edits, want := range map[string]string{
 		"totem.netmtu=1200":                         rolling,

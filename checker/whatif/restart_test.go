@@ -34,7 +34,7 @@ func TestLinkModeRestart(t *testing.T) {
 
 	for edit, needed := range map[string]bool{"totem.link_mode=active": true, "totem.link_mode=": false, "totem.token=5000": false} {
 		change := Changes{Set: []string{edit}}
-		j := &judge{Input: Input{Cluster: read(passive), Changes: []Changes{change}, Failures: true, HAVersion: "5.2.0"}}
+		j := &judge{Cluster: read(passive), Changes: []Changes{change}, Failures: true, HAVersion: "5.2.0"}
 		r, err := Judge(j.Input)
 		if err != nil {
 			t.Fatal(err)

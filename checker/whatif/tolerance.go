@@ -94,7 +94,7 @@ func (j *judge) findTolerance(s *Setting) error {
 
 // Tolerates returns the Tolerance of a cluster on a recorded network, or nil if there is no such figure. checkpoint is as in Input.
 func Tolerates(c Cluster, t *trace.Trace, checkpoint func() error) (*Tolerance, error) {
-	j := &judge{Input: Input{Cluster: c, Trace: t, Checkpoint: checkpoint}}
+	j := &judge{Cluster: c, Trace: t, Checkpoint: checkpoint}
 
 	network, err := j.healthyNetwork(&c)
 	if err != nil {

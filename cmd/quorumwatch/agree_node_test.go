@@ -28,7 +28,7 @@ func TestKnownSites(t *testing.T) {
 
 	report := &checker.Report{}
 	for id, site := range []string{"p", "p", "q"} {
-		report.Cluster.Nodes = append(report.Cluster.Nodes, checker.Node{NodeRef: checker.NodeRef{ID: uint32(id + 1)}, Site: site})
+		report.Cluster.Nodes = append(report.Cluster.Nodes, checker.Node{ID: uint32(id + 1), Site: site})
 	}
 	located := func(context.Context) proxmox.Snapshot {
 		return proxmox.Snapshot{Locations: proxmox.Locations{"n1": "Graz", "n2": "Graz", "n3": "Linz"}}
@@ -63,7 +63,7 @@ func TestCheckKnowsTheAgentsSites(t *testing.T) {
 	for want, sites := range map[string][]string{"site Graz: a b; site Linz: c": {"Graz", "Graz", "Linz"}, "cluster   a b c": {"", "", ""}} {
 		url := anAgentWith(t, 0, far, func(r *checker.Report) {
 			for i, site := range sites {
-				r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{NodeRef: checker.NodeRef{ID: uint32(i + 1), Name: string(rune('a' + i))}, Site: site})
+				r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{ID: uint32(i + 1), Name: string(rune('a' + i)), Site: site})
 			}
 		})
 

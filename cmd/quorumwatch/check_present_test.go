@@ -17,7 +17,7 @@ import (
 func linkDown(r *checker.Report) {
 	r.Cluster.Name = "c"
 	for id, name := range []string{"a", "b", "c"} {
-		r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{NodeRef: checker.NodeRef{ID: uint32(id + 1), Name: name}})
+		r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{ID: uint32(id + 1), Name: name})
 	}
 
 	down := []whatif.Pairs{{Link: 0, Node: 3, Peers: []uint32{1, 2}}}

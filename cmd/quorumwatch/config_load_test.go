@@ -102,7 +102,7 @@ func TestLinkToSharedFile(t *testing.T) {
 	}
 
 	for name, want := range map[string]bool{"file": false, "folder/quorumwatch.yaml": false, "other": true, "plain": true} {
-		c := loaded{Config: config.Config{File: filepath.Join(dir, name), Proxmox: config.Proxmox{Files: true}}}
+		c := loaded{File: filepath.Join(dir, name), Proxmox: config.Proxmox{Files: true}}
 		if c.usesShared() != want {
 			t.Errorf("%s is also read as shared settings: %t", name, !want)
 		}

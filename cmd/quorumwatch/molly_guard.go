@@ -46,7 +46,7 @@ func (p *process) mayStop(ctx context.Context) bool {
 		return true
 	}
 
-	r := &preflightRun{question: question{process: p}}
+	r := &preflightRun{process: p}
 	answer, err := within(ctx, guardWait, func(ctx context.Context) (*preflight.Answer, error) {
 		return r.askShutdown(ctx, preflight.Question{}, thisNode, false)
 	})

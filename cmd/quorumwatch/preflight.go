@@ -100,7 +100,7 @@ type preflightAsk func(ctx context.Context, r *preflightRun, args []string) (*pr
 
 // newPreflight makes cmd a subcommand of preflight, whose exit status is the verdict of ask.
 func newPreflight(p *process, cmd *cobra.Command, ask preflightAsk) *cobra.Command {
-	r := &preflightRun{question: question{process: p}}
+	r := &preflightRun{process: p}
 	cmd.Long += preflightStatuses
 
 	flags := cmd.Flags()

@@ -33,7 +33,7 @@ type migrateRun struct {
 }
 
 func newMigrateCommand(p *process, kind preflight.Kind) *cobra.Command {
-	r := &migrateRun{question: question{process: p}}
+	r := &migrateRun{process: p}
 
 	cmd := commandOfKind(kind)
 	cmd.Long = kind.Summary + `.

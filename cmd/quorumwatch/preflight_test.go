@@ -85,7 +85,7 @@ func confOfNodes(cluster string, nodes ...string) string {
 // examplePlacement has the guests of the manual's examples.
 func examplePlacement() *placement.Cluster {
 	group := func(node string, state placement.State, needs *placement.Needs, ids ...string) placement.Group {
-		return placement.Group{Situation: placement.Situation{Node: node, State: state, Needs: needs}, IDs: ids}
+		return placement.Group{Node: node, State: state, Needs: needs, IDs: ids}
 	}
 	nowhere := placement.Reach{Limit: placement.Device}
 

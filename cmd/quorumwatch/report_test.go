@@ -39,7 +39,7 @@ func TestReportRules(t *testing.T) {
 			}
 		}
 		want := ""
-		for _, text := range strings.Fields(test.want) {
+		for text := range strings.FieldsSeq(test.want) {
 			d, err := time.ParseDuration(text + "m")
 			if err != nil {
 				t.Fatal(err)

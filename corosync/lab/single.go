@@ -74,11 +74,12 @@ func (spec SingleSpec) run(ctx context.Context, dir string) (r SingleResult, err
 	if err := record.write(); err != nil {
 		return r, err
 	}
-	hosts := "127.0.0.1 localhost\n::1 localhost\n"
+	var hosts strings.Builder
+	hosts.WriteString("127.0.0.1 localhost\n::1 localhost\n")
 	for name, addr := range spec.Hosts {
-		hosts += fmt.Sprintf("%v %s\n", addr, name)
+		hosts.WriteString(fmt.Sprintf("%v %s\n", addr, name))
 	}
-	if err := writeNode(dir, spec.Conf, newKey(), hosts); err != nil {
+	if err := writeNode(dir, spec.Conf, newKey(), hosts.String()); err != nil {
 		return r, err
 	}
 	s := newSpawner()

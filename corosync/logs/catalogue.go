@@ -116,7 +116,7 @@ func newIndex(all []Message) map[indexKey][]pattern {
 		if !whole && len(p.literals) > 1 { // the first value may continue the word
 			word = ""
 		}
-		for _, program := range strings.Split(p.Program, " ") {
+		for program := range strings.SplitSeq(p.Program, " ") {
 			index[indexKey{program, word}] = append(index[indexKey{program, word}], p)
 		}
 	}

@@ -47,8 +47,8 @@ func (s *qnetd) tick() {
 		return ok || c.client.connection != c
 	})
 
-	for i := len(s.clients) - 1; i >= 0; i-- {
-		c := s.clients[i]
+	for _, c := range slices.Backward(s.clients) {
+
 		if m, ok := c.toServer.receive(c.client, now); ok {
 			c.heard = now
 			s.handle(c, m)

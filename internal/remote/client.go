@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -53,9 +54,7 @@ func (c *Client) Call(ctx context.Context, method, address string, header http.H
 		return nil, errors.New("url: invalid")
 	}
 	req.Header.Set("User-Agent", "quorumwatch")
-	for name, values := range header {
-		req.Header[name] = values
-	}
+	maps.Copy(req.Header, header)
 	req.Host = cmp.Or(header.Get("Host"), req.Host)
 	resp, err := c.http.Do(req)
 	if err != nil {

@@ -196,7 +196,7 @@ func (l Acks) Follow(now time.Time, faults AckFaults) Acks {
 	}
 
 	for _, key := range worse {
-		next = next.with(Ack{Key: key, Stamp: next.stamp(now), Off: true, AckExtent: AckExtent{Level: faults[key].Level}})
+		next = next.with(Ack{Key: key, Stamp: next.stamp(now), Off: true, Level: faults[key].Level})
 	}
 
 	return next

@@ -19,7 +19,7 @@ func encodeAcknowledged(e Ack) []byte {
 }
 
 func (d *decoder) acknowledged() Ack {
-	e := Ack{Off: d.byte()&1 != 0, AckExtent: AckExtent{Level: d.byte(), Harm: d.byte()}, Stamp: d.uint32()}
+	e := Ack{Off: d.byte()&1 != 0, Level: d.byte(), Harm: d.byte(), Stamp: d.uint32()}
 
 	length := int(d.byte())
 	if length > len(d.data) {

@@ -8,7 +8,7 @@ import (
 
 func TestAcknowledgedTravel(t *testing.T) {
 	sent := []Ack{
-		{Key: strings.Repeat("k", MaxAckKey), Stamp: 7, Reason: strings.Repeat("ü", MaxAckReason/2), AckExtent: AckExtent{Level: 2, Harm: 1}},
+		{Key: strings.Repeat("k", MaxAckKey), Stamp: 7, Reason: strings.Repeat("ü", MaxAckReason/2), Level: 2, Harm: 1},
 		{Key: "3@1", Stamp: 6, Off: true},
 	}
 

@@ -10,7 +10,7 @@ import (
 // trace returns a Trace to 10.0.0.9 from its hops; "x" at the end stands for a refusal.
 func trace(hops string) Trace {
 	t := Trace{At: time.Unix(1, 0), To: netip.MustParseAddr("10.0.0.9")}
-	for _, s := range strings.Fields(hops) {
+	for s := range strings.FieldsSeq(hops) {
 		if s == "x" {
 			t.Refused = "no route to host"
 			break

@@ -31,8 +31,8 @@ type request struct {
 func (s *sender) send(lost bool, delay, wobble time.Duration) {
 	left := s.now + wobble
 	s.sent = append(s.sent, request{
-		Heard: Heard{Session: s.session, Seq: s.seq, At: start.Add(left + delay), Sent: s.clock + left, Small: true},
-		left:  left, delay: delay, lost: lost,
+		Session: s.session, Seq: s.seq, At: start.Add(left + delay), Sent: s.clock + left, Small: true,
+		left: left, delay: delay, lost: lost,
 	})
 	s.seq++
 	s.now += cmp.Or(s.every, every)

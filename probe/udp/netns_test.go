@@ -91,7 +91,7 @@ func (h host) up(t *testing.T, name string) { t.Helper(); must(t, h.nl.LinkSetUp
 func wire(t *testing.T, a, b host, name string, mtu int) {
 	t.Helper()
 	must(t, a.nl.LinkAdd(&netlink.Veth{
-		LinkAttrs: netlink.LinkAttrs{Name: name, MTU: mtu}, PeerName: name, PeerMTU: uint32(mtu), PeerNamespace: netlink.NsFd(b.ns),
+		Name: name, MTU: mtu, PeerName: name, PeerMTU: uint32(mtu), PeerNamespace: netlink.NsFd(b.ns),
 	}))
 	a.up(t, name)
 	b.up(t, name)

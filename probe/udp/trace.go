@@ -23,7 +23,7 @@ import (
 // is a small packet. All of them belong to one flow, so that they all take the same equal-cost path. Each call with the source port 0 uses
 // a different flow. No privileges are needed.
 func Trace(ctx context.Context, from, to netip.AddrPort, bytes int) (route.Trace, error) {
-	t := tracer{Trace: route.Trace{At: time.Now(), From: from.Addr(), To: to.Addr(), Bytes: bytes}, packet: make([]byte, max(bytes, minTraceBytes))}
+	t := tracer{At: time.Now(), From: from.Addr(), To: to.Addr(), Bytes: bytes, packet: make([]byte, max(bytes, minTraceBytes))}
 	d := net.Dialer{LocalAddr: net.UDPAddrFromAddrPort(from), Control: func(_, _ string, c syscall.RawConn) error {
 		return cmp.Or(t.set(c, unix.IP_RECVERR, unix.IPV6_RECVERR, 1), t.set(c, unix.IP_MTU_DISCOVER, unix.IPV6_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE))
 	}}

@@ -20,10 +20,10 @@ type reply struct {
 	hangs bool
 }
 
-func prints(text string) reply { return reply{Output: ctl.Output{Stdout: []byte(text)}} }
+func prints(text string) reply { return reply{Stdout: []byte(text)} }
 
 func fails(status int, text string) reply {
-	return reply{Output: ctl.Output{Code: status, Stderr: text}}
+	return reply{Code: status, Stderr: text}
 }
 
 // fake is a ceph that fails the test for every command that it has no reply to.

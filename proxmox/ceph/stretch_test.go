@@ -84,7 +84,7 @@ func TestStretchRules(t *testing.T) {
 			c.Ceph.PlaceData(data, c.Hosts())
 
 			var action whatif.Action
-			for _, node := range strings.Fields(test.stop) {
+			for node := range strings.FieldsSeq(test.stop) {
 				action.Stop = append(action.Stop, uint32(slices.Index(nodes, node)+1))
 			}
 			if cost, _, err := whatif.Try(c, nil, action); err != nil || cost.Ceph != test.want {

@@ -168,7 +168,7 @@ func TestStorageLosses(t *testing.T) {
 				{ID: "vm:3", Volumes: []Volume{{Storage: "nas"}}},
 				{ID: "vm:4", Volumes: []Volume{{Storage: "nas", Idle: true}}},
 			},
-			Storages: []SharedStorage{{Name: "below", Whereabouts: Whereabouts{Hosts: []Server{onN0}}}, {Name: "nas", Whereabouts: test.where}},
+			Storages: []SharedStorage{{Name: "below", Hosts: []Server{onN0}}, {Name: "nas", Whereabouts: test.where}},
 		}
 
 		test.loss.Nodes = []string{"n0"}

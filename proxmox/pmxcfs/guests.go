@@ -169,7 +169,7 @@ func parseVMList(data []byte) ([]guest, error) {
 		if err != nil {
 			continue
 		}
-		all = append(all, guest{Guest: proxmox.Guest{ID: id, Kind: proxmox.GuestKind(g.Type), Node: string(g.Node)}, version: g.Version.Uint()})
+		all = append(all, guest{ID: id, Kind: proxmox.GuestKind(g.Type), Node: string(g.Node), version: g.Version.Uint()})
 	}
 	slices.SortFunc(all, func(a, b guest) int { return cmp.Compare(a.ID, b.ID) })
 	return all, nil

@@ -27,7 +27,7 @@ const pveDir = "etc/pve"
 
 // readPVE reads all files below /etc/pve that are due.
 func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
-	p := pass{dir: r.host, Snapshot: proxmox.Snapshot{At: now}}
+	p := pass{dir: r.host, At: now}
 	if !p.readMembers() {
 		return p.Snapshot
 	}
@@ -35,7 +35,7 @@ func (r *Reader) readPVE(now time.Time) proxmox.Snapshot {
 	p.readHA(&r.manager)
 	if now.Sub(r.lists.At) >= listsEvery || r.lists.View != p.View || r.lists.behind {
 		monitors := r.lists.CephMonitors
-		r.lists = pass{dir: r.host, Snapshot: proxmox.Snapshot{At: now, View: p.View}}
+		r.lists = pass{dir: r.host, At: now, View: p.View}
 		reported := r.lists.readGuests(r.guests)
 		r.lists.readCeph(monitors)
 

@@ -67,7 +67,7 @@ const (
 func MakeLines(in Input, begin time.Time) (Lines, error) {
 	r := in.Report
 	step := stepOfLines(r.At.Sub(begin))
-	frame := chart.Smoke{Axis: chart.Axis{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}}
+	frame := chart.Smoke{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}
 
 	ring, err := in.Points(history.Series{}, frame.From, frame.To, step)
 	if err != nil {

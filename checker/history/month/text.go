@@ -154,11 +154,12 @@ func (c Change) Title() string {
 		return strings.Join(updates, ", ")
 	}
 
-	title := "corosync.conf"
+	var title strings.Builder
+	title.WriteString("corosync.conf")
 	var others []Edit
 	for _, e := range c.Edits {
 		if e.Name == configVersion {
-			title += fmt.Sprintf(" %s → %s", e.Old, e.New)
+			title.WriteString(fmt.Sprintf(" %s → %s", e.Old, e.New))
 		} else {
 			others = append(others, e)
 		}
@@ -166,11 +167,11 @@ func (c Change) Title() string {
 
 	switch len(others) {
 	case 0:
-		return title
+		return title.String()
 	case 1:
-		return title + ": " + others[0].Name
+		return title.String() + ": " + others[0].Name
 	}
-	return fmt.Sprintf("%s: %d settings", title, len(others))
+	return fmt.Sprintf("%s: %d settings", title.String(), len(others))
 }
 
 // Trend is the result of comparing a figure.

@@ -19,7 +19,7 @@ func TestLostWhileAway(t *testing.T) {
 
 		back := begin.Add(time.Minute)
 		away := &checker.Report{}
-		away.Cluster.Nodes = []checker.Node{{NodeRef: checker.NodeRef{ID: 2}, Agent: agent}}
+		away.Cluster.Nodes = []checker.Node{{ID: 2, Agent: agent}}
 		r.readReport(back, away)
 
 		now := back.Add(2 * time.Second)

@@ -83,7 +83,7 @@ func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (al
 	}
 
 	newest := checker.AlertUpdate{Phase: o.Phase, At: o.At, Lag: policy.SeenApart, Detail: o.Detail}
-	restarted := checker.AlertUpdate{Phase: outage.PhaseRestarted, At: o.Restarted, Lag: policy.RestartsApart, Detail: outage.Detail{Expected: true}}
+	restarted := checker.AlertUpdate{Phase: outage.PhaseRestarted, At: o.Restarted, Lag: policy.RestartsApart, Expected: true}
 
 	switch {
 	case o.Phase == outage.PhaseFenced, o.Phase == outage.PhaseRecovered && (d.Near || !d.Settled), o.Phase == outage.PhaseRestarted && d.Near:

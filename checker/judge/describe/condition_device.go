@@ -93,11 +93,11 @@ func deviceConditions(f *facts.Facts, prev *incident.Conditions, ofPaths []check
 	for _, fault := range deviceFaults(f) {
 		where := deviceTarget(f, fault.nodes)
 		c := Condition{
-			Condition:   incident.Condition{Key: fault.key, Cause: fault.cause, Severity: checker.Warning, Since: fault.since, Nodes: fault.nodes},
+			Key: fault.key, Cause: fault.cause, Severity: checker.Warning, Since: fault.since, Nodes: fault.nodes,
 			Account:     deviceAccount(f, fault, where),
 			instruction: deviceInstruction(f, fault.problem, where),
+			Everywhere:  everyNode(f, fault.nodes) || (fault.cause == incident.DeviceUnreachable && everyPathDown(f, fault.problem)),
 		}
-		c.Everywhere = everyNode(f, fault.nodes) || (fault.cause == incident.DeviceUnreachable && everyPathDown(f, fault.problem))
 		if fault.problem >= checker.DeviceUnreachable && f.Ago(fault.since) >= devicePagedAfter {
 			c.Severity = checker.Critical
 		}

@@ -105,7 +105,7 @@ func mayBeFenced(f *facts.Facts, node uint32, since time.Time) bool {
 		return r.Running() || (r.Node == node && r.Fenced() && r.At.After(since))
 	}
 
-	w := facts.ResetWitness(f, &facts.ResetState{Reset: outage.Reset{Node: node, Name: f.NodeName(node)}})
+	w := facts.ResetWitness(f, &facts.ResetState{Node: node, Name: f.NodeName(node)})
 	away := !w.Speaks && f.Peer(node) != nil && f.Absent(node) && !f.Departed(node)
 
 	return slices.ContainsFunc(f.Resets, against) || w.Booted.After(since) || (away && !facts.NeverSeen(f, f.Peer(node)))

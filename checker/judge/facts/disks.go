@@ -18,7 +18,7 @@ func readDisks(f *Facts, prev []checker.NodeDisk) (disks []checker.NodeDisk) {
 
 	for _, v := range f.Views {
 		if fault := numbered(checker.DiskFaults, v.Disk.Fault); fault != "" && f.Node(v.Node) != nil && f.Current(v) {
-			disks = append(disks, checker.NodeDisk{Node: f.Ref(v.Node), Disk: checker.Disk{Fault: fault, Free: v.Disk.Free}})
+			disks = append(disks, checker.NodeDisk{Node: f.Ref(v.Node), Fault: fault, Free: v.Disk.Free})
 		}
 	}
 	for _, d := range prev {

@@ -126,8 +126,8 @@ func (m *StandingState) sameInputs(old *StandingState) bool {
 
 // computeProspect runs the engine of package whatif.
 func computeProspect(f *Facts, m *StandingState) {
-	c := whatif.Cluster{Present: m.Present, Ports: m.ports, Switches: m.switches, Ceph: m.Ceph}
-	c.Quorum = m.quorum
+	c := whatif.Cluster{Present: m.Present, Ports: m.ports, Switches: m.switches, Ceph: m.Ceph,
+		Quorum: m.quorum}
 	c.Quorum.Heuristics = nil // Present has them, so that the healthy cluster is without.
 
 	stakes := map[uint32]whatif.Stake{}

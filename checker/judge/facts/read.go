@@ -114,8 +114,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 // readInput returns the facts that need no memory.
 func readInput(in *checker.Input, started time.Time) *Facts {
 	f := &Facts{
-		In:        in,
-		Instant:   Instant{Now: in.Now, Started: started},
+		In:  in,
+		Now: in.Now, Started: started,
 		roster:    rosterOf(&in.Cluster),
 		Timing:    timingOf(&in.Cluster, in.CutAfter),
 		Voting:    in.Cluster.Quorum,

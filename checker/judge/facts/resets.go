@@ -101,7 +101,7 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 // This node may have been down itself at that time.
 func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fences []ResetState) {
 	for _, p := range f.Peers {
-		r := ResetState{Reset: outage.Reset{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}}
+		r := ResetState{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}
 		w := ResetWitness(f, &r)
 		if w.reset.IsZero() || incidents.Open.Alarmed(w.reset) == nil {
 			continue
@@ -133,11 +133,11 @@ func (m *haState) changed(r *ResetState) bool {
 
 // beginReset returns the record of a new countdown. predicted is when an Outcome first announced it, or zero.
 func beginReset(f *Facts, id uint32, n *nodeFence, predicted time.Time) ResetState {
-	r := ResetState{Written: lastWrite(&n.in)}
-	r.Node = id
-	r.Name = n.in.Node
-	r.Since = f.Now
-	r.Foreseen = f.Now
+	r := ResetState{Written: lastWrite(&n.in),
+		Node:     id,
+		Name:     n.in.Node,
+		Since:    f.Now,
+		Foreseen: f.Now}
 
 	switch cause := n.out.Cause; {
 	case cause != proxmox.FenceNoQuorum && cause != proxmox.FenceRepaired:

@@ -53,7 +53,7 @@ func TestBackupOnAllNodes(t *testing.T) {
 		f.Node = "a1"
 
 		r := &checker.Report{HA: &checker.HA{Placement: &proxmox.Placement{Offers: []placement.Offer{{Node: "b1", Host: test.b1}}}}}
-		r.Cluster.Nodes = []checker.Node{{NodeRef: checker.NodeRef{ID: 1, Name: "a1"}}, {NodeRef: checker.NodeRef{ID: 2, Name: "b1"}}}
+		r.Cluster.Nodes = []checker.Node{{ID: 1, Name: "a1"}, {ID: 2, Name: "b1"}}
 
 		for _, want := range []string{test.before, test.after} {
 			limits, open := Find(r, f)

@@ -70,7 +70,7 @@ func TestLimitIsFollowed(t *testing.T) {
 
 		r := &checker.Report{HA: &checker.HA{Placement: &proxmox.Placement{Workers: workers}}}
 		for k, site := range append(slices.Repeat([]string{"a"}, here), "b", "b") {
-			r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{NodeRef: checker.NodeRef{ID: uint32(k + 1)}, Site: site})
+			r.Cluster.Nodes = append(r.Cluster.Nodes, checker.Node{ID: uint32(k + 1), Site: site})
 		}
 		r.Past = []checker.Incident{{LastEvidence: time.Now(), Queue: incident.Queue{Traffic: incident.Traffic{Load: load, Node: 1, Rate: float64(line)}}}}
 

@@ -176,17 +176,18 @@ func (l *Line) total() float64 {
 
 // Text describes the loss of the line.
 func (l *Line) Text() string {
-	text := l.Name + ":"
+	var text strings.Builder
+	text.WriteString(l.Name + ":")
 	if l.Loss > 0 {
-		text += " loses " + format.Percent(l.Loss)
+		text.WriteString(" loses " + format.Percent(l.Loss))
 	}
 	for _, b := range l.Bursts {
-		text += " out for " + format.Time(b.Mean.Duration()) + " every " + format.Rough(b.Every.Duration())
+		text.WriteString(" out for " + format.Time(b.Mean.Duration()) + " every " + format.Rough(b.Every.Duration()))
 		if b.Loss < 0.9 {
-			text += " (" + format.Percent(b.Loss) + ")"
+			text.WriteString(" (" + format.Percent(b.Loss) + ")")
 		}
 	}
-	return text
+	return text.String()
 }
 
 // Rate is how often something is expected to happen, with a 90 % interval. The interval includes the sampling error of the measurement, the unknown

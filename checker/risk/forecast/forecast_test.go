@@ -201,7 +201,7 @@ func TestPastFaultsAreNotExpected(t *testing.T) {
 			var lost []trace.Stretch
 			for slot := rec.SlotOf(10 * time.Minute); slot < rec.SlotOf(10*time.Minute+fault.lasts); slot++ {
 				if rng.Float64() < fault.loss {
-					lost = append(lost, trace.Stretch{Sample: trace.Sample{State: trace.Lost}, From: slot, Until: slot + 1})
+					lost = append(lost, trace.Stretch{State: trace.Lost, From: slot, Until: slot + 1})
 				}
 			}
 			rec.Paths[p] = rec.Paths[p].With(lost)
@@ -232,7 +232,7 @@ func TestPastKeepsDeadLinks(t *testing.T) {
 		rec := record(c, nil, 5*time.Minute, all, 0, rand.New(rand.NewPCG(1, 1)))
 		for _, p := range acrossSites(c) {
 			if down := test.down[p.Link]; down.until > 0 {
-				rec.Paths[p] = rec.Paths[p].With([]trace.Stretch{{Sample: trace.Sample{State: trace.Lost}, From: rec.SlotOf(down.from), Until: rec.SlotOf(down.until)}})
+				rec.Paths[p] = rec.Paths[p].With([]trace.Stretch{{State: trace.Lost, From: rec.SlotOf(down.from), Until: rec.SlotOf(down.until)}})
 			}
 		}
 

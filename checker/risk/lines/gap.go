@@ -35,7 +35,7 @@ func (s *Analyzer) mitigationForGap(in Input, sim simulator) *incident.Mitigatio
 	if s.gap != nil && s.gap.Length == in.Gap.Length && slices.Equal(s.gap.Paths, in.Gap.Paths) && s.gap.answers(in) {
 		return s.gap.mitigation
 	}
-	s.gap = &triedGap{Gap: in.Gap, remedy: remedy{file: in.File, agreed: in.Agreed}}
+	s.gap = &triedGap{Gap: in.Gap, file: in.File, agreed: in.Agreed}
 
 	// The agents keep this mitigation when the gaps recur, so it needs the reserve of one for dropouts.
 	x := in.Gap.interruption(in.Record)
@@ -63,7 +63,7 @@ func (x *interruption) gap(t *trace.Trace) Gap {
 func (g Gap) interruption(t *trace.Trace) *interruption {
 	x := &interruption{until: t.SlotOf(g.Length)}
 	for _, path := range slices.SortedFunc(slices.Values(g.Paths), trace.Path.Compare) {
-		x.hits = append(x.hits, hit{trace.Stretch{Until: x.until, Sample: trace.Sample{State: trace.Lost}}, path})
+		x.hits = append(x.hits, hit{trace.Stretch{Until: x.until, State: trace.Lost}, path})
 	}
 	return x
 }

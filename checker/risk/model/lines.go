@@ -215,7 +215,7 @@ func (d Delay) Quantile(q float64) time.Duration {
 // Fail makes paths fail once, in [from, until). loss is the share of packets that they lose; 0: all.
 func (s *Simulated) Fail(paths []trace.Path, loss float64, from, until time.Duration) {
 	s.calm = 0 // it was computed without this failure
-	once := &simBurst{Burst: Burst{Loss: loss}, begun: true, change: from, once: until}
+	once := &simBurst{Loss: loss, begun: true, change: from, once: until}
 	for _, p := range paths {
 		if i := s.cluster.PathNumber(p); i >= 0 {
 			s.paths[i].bursts = append(s.paths[i].bursts, once)

@@ -37,7 +37,7 @@ type replayed struct {
 // Network returns the sample for a ring of a cluster. It begins at some time after the end of the record, as it repeats.
 func (s *Sample) Network(c Cluster, begin time.Duration, rng *rand.Rand) *Replay {
 	r := &Replay{Stress: 1, slot: s.slot, begin: begin, nodes: len(c.Nodes), links: len(c.Links), rand: rng}
-	r.paths = slices.Repeat([]replayed{{stretch: stretch{delay: totem.DefaultHandling}, until: math.MaxInt64}}, r.nodes*r.nodes*r.links)
+	r.paths = slices.Repeat([]replayed{{delay: totem.DefaultHandling, until: math.MaxInt64}}, r.nodes*r.nodes*r.links)
 	for _, p := range c.Paths() {
 		if sampled := s.paths[p]; sampled != nil {
 			r.paths[c.PathNumber(p)], r.noisy = replayed{SampledPath: sampled}, r.noisy || sampled.Loss > 0

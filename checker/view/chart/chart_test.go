@@ -60,7 +60,7 @@ func TestMatrix(t *testing.T) {
 
 func TestTimeline(t *testing.T) {
 	line := chart.Timeline{
-		Axis:  chart.Axis{From: at, To: at.Add(10 * time.Minute), Step: 15 * time.Second, End: "now"},
+		From: at, To: at.Add(10 * time.Minute), Step: 15 * time.Second, End: "now",
 		Title: "Gap", Top: "lost at 3 s", Limit: true,
 		Bars: []chart.Bar{
 			{At: at.Add(-time.Minute), Height: 1, Text: "before the chart"},

@@ -16,7 +16,7 @@ var begin = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // measured returns the chart of a path that loses packets at random. The shares are those of each direction at a point.
 func measured(random *rand.Rand, points int, loss func(point int) (forward, backward float64)) Smoke {
-	c := Smoke{Axis: Axis{From: begin, To: begin.Add(time.Duration(points) * history.Step), Step: history.Step}}
+	c := Smoke{From: begin, To: begin.Add(time.Duration(points) * history.Step), Step: history.Step}
 
 	for k := range points {
 		trip := format.Seconds(time.Millisecond)
@@ -52,7 +52,7 @@ func TestLossIsThatOfPackets(t *testing.T) {
 }
 
 func TestUnknownIsNotNone(t *testing.T) {
-	c := Smoke{Title: "<a1>", Axis: Axis{From: begin, To: begin.Add(time.Minute), Step: history.Step}}
+	c := Smoke{Title: "<a1>", From: begin, To: begin.Add(time.Minute), Step: history.Step}
 	if svg := string(c.SVG()); !strings.Contains(svg, "Packet loss: not recorded") || strings.Contains(svg, "<a1>") {
 		t.Error(svg)
 	}
@@ -97,7 +97,7 @@ func TestSilenceIsNotHealthy(t *testing.T) {
 	} {
 		point.At, point.Length, point.Sent, point.HasPeriods = begin, 15*second, 300, true
 		point.Median, point.P99 = second/1000, second/1000
-		c := Smoke{Axis: Axis{From: begin, To: begin.Add(time.Minute), Step: history.Step}, Points: []history.Point{point}}
+		c := Smoke{From: begin, To: begin.Add(time.Minute), Step: history.Step, Points: []history.Point{point}}
 
 		if svg := string(c.SVG()); !strings.Contains(svg, want) || strings.Contains(svg, "median none") {
 			t.Errorf("want %q and nothing green:\n%s", want, svg)

@@ -80,8 +80,8 @@ func plant(o *secrets.Oracle, v reflect.Value, grow bool) {
 			plant(o, v.Index(i), grow)
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			plant(o, v.Field(i), grow)
+		for _, field := range v.Fields() {
+			plant(o, field, grow)
 		}
 	}
 }

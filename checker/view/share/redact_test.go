@@ -16,7 +16,7 @@ import (
 
 // TestRedactOddNames gives a node, a site, a guest and the cluster names with any character in them.
 func TestRedactOddNames(t *testing.T) {
-	for _, inner := range strings.Split(" |&|-|_|.|/|+|:|,|'|\"|(|<|@|ü|東|. |\\|\u00a0", "|") {
+	for inner := range strings.SplitSeq(" |&|-|_|.|/|+|:|,|'|\"|(|<|@|ü|東|. |\\|\u00a0", "|") {
 		d := document(t, checkertest.Split, 3, 1)
 		r := d.Report
 		node := "Zyx" + inner + "wvu"

@@ -62,7 +62,7 @@ type past struct{}
 
 func (past) Points(s history.Series, from, to time.Time, step time.Duration) (out []history.Point, err error) {
 	for i := 0; from.Before(to); from, i = from.Add(step), i+1 {
-		p := history.NewPath(from, stats.Window{Covered: step, Counters: stats.Counters{Sent: 18000, Lost: uint64(i % 7 * 40), LostForward: uint64(i % 7 * 30)}}, stats.Histogram{})
+		p := history.NewPath(from, stats.Window{Covered: step, Sent: 18000, Lost: uint64(i % 7 * 40), LostForward: uint64(i % 7 * 30)}, stats.Histogram{})
 		p.WorstGap = checker.Seconds(time.Duration(150+i%13*90) * time.Millisecond)
 		p.Least, p.Median, p.P99, p.Most = 900_000, 1_100_000, checker.Seconds(1_500_000+i%5*300_000), 9_000_000
 		if s.Peer == 0 {

@@ -17,7 +17,7 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 		return WhatIf(w, r, columns, false)
 	}
 
-	s := &summary{Report: r, screen: screen{columns: columns}}
+	s := &summary{Report: r, columns: columns}
 	s.text(vital, r.Label(), s.verdict())
 	s.todo()
 	s.next()
@@ -29,7 +29,7 @@ func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
 	s.comparison()
 
 	// The table of paths is shown whole or not at all, and only after everything else has its room.
-	paths := &answerWriter{Report: r, Writer: Writer{Columns: columns}}
+	paths := &answerWriter{Report: r, Columns: columns}
 	paths.pathTable()
 	s.table(minor, &paths.Writer)
 	table := s.parts[len(s.parts)-1]

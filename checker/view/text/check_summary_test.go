@@ -35,7 +35,7 @@ func TestSummaryFits(t *testing.T) {
 		r.Check.Steps = []whatif.NextStep{{Text: "measure", Command: "quorumwatch check"}}
 
 		statuses := []whatif.Status{whatif.Fail, whatif.Warn, whatif.Pass, whatif.NotKnown}[:1+random.IntN(4)]
-		for _, name := range strings.Fields("one two three four five six seven eight nine") {
+		for name := range strings.FieldsSeq("one two three four five six seven eight nine") {
 			r.Check.Limits = append(r.Check.Limits, whatif.Limit{Name: name, Status: statuses[random.IntN(len(statuses))], Text: text(), Cure: text()})
 		}
 		for k := range random.IntN(20) {

@@ -90,11 +90,12 @@ func (p *printer) mesh() {
 	cell := max(wide, 2)
 	p.line("")
 	p.line("MESH      from row to column, one character for each link: . up  ~ degraded  X down  k knet down  ? unknown")
-	head := strings.Repeat(" ", label)
+	var head strings.Builder
+	head.WriteString(strings.Repeat(" ", label))
 	for _, n := range nodes {
-		head += fmt.Sprintf(" %*d", cell, n.ID)
+		head.WriteString(fmt.Sprintf(" %*d", cell, n.ID))
 	}
-	p.line("%s", head)
+	p.line("%s", head.String())
 	for _, from := range nodes {
 		row := fmt.Appendf(nil, "%-*s", label, format.Clip(from.Name, label))
 		for _, to := range nodes {

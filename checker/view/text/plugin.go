@@ -58,9 +58,10 @@ func (o *PluginOutput) writeLocal(w io.Writer) error {
 		values = append(values, strings.ReplaceAll(name, ":", "_")+"="+figures) // Checkmk warns about a colon in a name.
 	}
 
-	text := line(o.First)
+	var text strings.Builder
+	text.WriteString(line(o.First))
 	for _, d := range o.Details {
-		text += `\n` + line(d)
+		text.WriteString(`\n` + line(d))
 	}
 
 	service := "quorumwatch"
@@ -68,7 +69,7 @@ func (o *PluginOutput) writeLocal(w io.Writer) error {
 		service += "_" + word(o.Item)
 	}
 
-	check := fmt.Sprintf("%d %s %s %s\n", o.Status, service, cmp.Or(strings.Join(values, "|"), "-"), text)
+	check := fmt.Sprintf("%d %s %s %s\n", o.Status, service, cmp.Or(strings.Join(values, "|"), "-"), text.String())
 	_, err := io.WriteString(w, format.Plain(check))
 	return err
 }

@@ -29,7 +29,7 @@ func JSON(w io.Writer, r any) error {
 // Text writes r as text, at most Width columns wide, the worst first: incidents with their evidence, the consequences of
 // the present cut, the timeouts, then the state of cluster, paths and mesh.
 func Text(w io.Writer, r *checker.Report) error {
-	p := &printer{Writer: Writer{Columns: Width}, r: r}
+	p := &printer{Columns: Width, r: r}
 	p.header()
 	p.headline()
 	if s := p.r.Silence; s != nil {

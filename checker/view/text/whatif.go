@@ -17,7 +17,7 @@ import (
 // WhatIf writes the result of plan, replay, advise or check as text, wrapped at columns where possible: first the verdict and
 // what to do, then what that rests on. With all, it adds the tables of the model, and does not combine similar failures.
 func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
-	a := &answerWriter{Report: r, Writer: Writer{Columns: columns}, all: all}
+	a := &answerWriter{Report: r, Columns: columns, all: all}
 	a.Wrap(r.Label(), labels, r.Text)
 	a.todo()
 	a.beside("NEXT", r.Next)

@@ -44,10 +44,8 @@ type place struct{ Text, URL string }
 // frame returns the frame of the page that r asks for.
 func (h handler) frame(rep *checker.Report, r *http.Request) frame {
 	f := frame{
-		Overview: page.Overview{
-			Report: rep, Past: requestPast{r.Context(), h.History},
-			WhatIf: h.WhatIf != nil, Preflight: h.Preflight != nil, Monthly: h.Month != nil,
-		},
+		Report: rep, Past: requestPast{r.Context(), h.History},
+		WhatIf: h.WhatIf != nil, Preflight: h.Preflight != nil, Monthly: h.Month != nil,
 		Root:   "./",
 		Others: others(rep, r),
 		Story:  storyOf(r),

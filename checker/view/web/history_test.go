@@ -15,7 +15,6 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
-	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/view/share"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 )
@@ -29,7 +28,7 @@ func longHistory() (*checker.Report, *history.History) {
 
 	var trips stats.Histogram
 	trips.Add(time.Millisecond)
-	point := history.NewPath(rep.At, stats.Window{Covered: history.Step, Counters: stats.Counters{Sent: 300}}, trips)
+	point := history.NewPath(rep.At, stats.Window{Covered: history.Step, Sent: 300}, trips)
 
 	for peer := uint32(2); peer < 13; peer++ {
 		rep.Paths = append(rep.Paths, checker.Path{Peer: checker.NodeRef{ID: peer, Name: `<"]}>`}, Link: 1})
@@ -99,7 +98,7 @@ func TestAppendPoints(t *testing.T) {
 				p.HasPeriods = n > 0
 			case field.Name == "Lossy":
 				if n > 0 {
-					p.Lossy = history.Lossy{From: p.At, Count: period.Count{Lost: uint64(n), Sent: uint64(2 * n), Over: checker.Seconds(n)}}
+					p.Lossy = history.Lossy{From: p.At, Lost: uint64(n), Sent: uint64(2 * n), Over: checker.Seconds(n)}
 				}
 			default:
 				value.Set(reflect.ValueOf(n).Convert(field.Type))

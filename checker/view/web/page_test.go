@@ -56,7 +56,7 @@ func fixtureOf(c checkertest.Cluster, state checkertest.State) http.Handler {
 			for i := range 40 {
 				trips.Add(p.RTT.Smoothed.Duration() + time.Duration(i*i*(minute%7+1))*time.Microsecond)
 			}
-			w := stats.Window{Covered: history.Step, Counters: stats.Counters{Sent: 300}}
+			w := stats.Window{Covered: history.Step, Sent: 300}
 			if p.State == checker.PathDegraded {
 				w.Lost, w.LostForward, w.WorstGap = uint64(minute%9), uint64(minute%5), time.Duration(minute%9)*50*time.Millisecond
 			}

@@ -182,10 +182,11 @@ func (run *quorumRun) tooShort() error {
 
 // text returns the run as corosync-quorumtool prints it, in the parts that ParseQuorumTool reads.
 func (run *quorumRun) text() []byte {
-	text := "Quorate: No\n"
+	var text strings.Builder
+	text.WriteString("Quorate: No\n")
 	for _, name := range []string{"Nodes", "Node ID", "Quorate", "Expected votes", "Highest expected", "Total votes", "Quorum", "Flags"} {
 		if value, ok := run.values[name]; ok {
-			text += name + ": " + value + "\n"
+			text.WriteString(name + ": " + value + "\n")
 		}
 	}
 
@@ -194,7 +195,7 @@ func (run *quorumRun) text() []byte {
 		header = "Nodeid Votes Qdevice Name"
 	}
 
-	return []byte(text + "Membership information\n" + header + "\n" + strings.Join(run.rows, "\n"))
+	return []byte(text.String() + "Membership information\n" + header + "\n" + strings.Join(run.rows, "\n"))
 }
 
 // finishTable reads the table of members, and compares it with the numbers above it.

@@ -52,7 +52,7 @@ func TestLinkUsers(t *testing.T) {
 		{"a name without an address", "n1", "nfs", []string{"nas"}, "[0] [] [] false"},
 	} {
 		c := &proxmox.Placement{
-			Guests:   []placement.Group{{Situation: placement.Situation{Node: test.guestOn}, IDs: []string{"vm:100"}}},
+			Guests:   []placement.Group{{Node: test.guestOn, IDs: []string{"vm:100"}}},
 			Demands:  []placement.Demand{{ID: "vm:100", Volumes: []placement.Volume{{Storage: "nas"}}}},
 			Storages: []placement.SharedStorage{{Name: "backup", Kind: "pbs", Servers: []string{"10.0.0.9"}}, {Name: "nas", Kind: test.kind, Servers: test.servers}},
 		}

@@ -113,7 +113,7 @@ type Incidents struct {
 func (all Incidents) Select(key string, since time.Time) Incidents {
 	var entries []entry
 	for _, i := range slices.Concat(all.Open, all.Past) {
-		entries = append(entries, entry{head: head{Incident: i}, opened: i.Opened})
+		entries = append(entries, entry{Incident: i, opened: i.Opened})
 	}
 	slices.SortStableFunc(entries, func(a, b entry) int { return a.opened.Compare(b.opened) })
 	newest := find(entries, Newest, time.Time{})

@@ -132,7 +132,7 @@ func (d *Demo) addPoints(h *history.History, n corosync.Node, at time.Time, leng
 		}
 
 		sent := uint64(length / probe.DefaultInterval)
-		w := stats.Window{Covered: length, WorstGap: delay, Counters: stats.Counters{Sent: sent, Received: sent}}
+		w := stats.Window{Covered: length, WorstGap: delay, Sent: sent, Received: sent}
 		point := history.NewPath(at, w, trips)
 		point.SetPeriods(nil)
 		h.Add(history.Series{Peer: peer.ID}, point)

@@ -104,8 +104,8 @@ func fill(v reflect.Value, text string) {
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		fill(v.Index(0), text)
 	case v.Kind() == reflect.Struct:
-		for k := range v.NumField() {
-			fill(v.Field(k), text)
+		for _, field := range v.Fields() {
+			fill(field, text)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func privateInput(t testing.TB) Input {
 
 	in.Report.Node = checker.NodeRef{ID: 1, Name: "odin.asgard.internal"}
 	in.Report.Cluster = checker.Cluster{Name: "walhalla", Nodes: []checker.Node{
-		{NodeRef: in.Report.Node, Site: "Bad Tölz"}, {NodeRef: checker.NodeRef{ID: 2, Name: "storage"}},
+		{NodeRef: in.Report.Node, Site: "Bad Tölz"}, {ID: 2, Name: "storage"},
 	}}
 	in.Journal.Setup = month.Setup{
 		Settings: month.Settings(parse(t, privateConf)),

@@ -37,7 +37,7 @@ func TestDeployed(t *testing.T) {
 
 	w := newWorld(t, storetest.Databases(t)["PostgreSQL"])
 	runServer(t, &Server{
-		Config: Config{Store: w.db, URL: home, Limits: store.Limits{PerHour: 10, Megabytes: 100}, Log: zerolog.New(zerolog.NewTestWriter(t))},
+		Store: w.db, URL: home, Limits: store.Limits{PerHour: 10, Megabytes: 100}, Log: zerolog.New(zerolog.NewTestWriter(t)),
 		Listen: inside, Keep: time.Hour, Issuer: issuer, ClientID: clientID, Secret: clientSecret,
 	})
 

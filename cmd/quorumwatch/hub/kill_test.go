@@ -110,7 +110,7 @@ func send(ctx context.Context, url, key string, text []byte) string {
 func serveForever(database string) {
 	db, err := store.Open(context.Background(), database)
 	if err == nil {
-		s := Server{Config: Config{Store: db, URL: "http://127.0.0.1", Limits: store.Limits{PerHour: 1 << 30, Megabytes: 1 << 30}, Log: zerolog.New(os.Stdout)}, Listen: "127.0.0.1:0", Keep: time.Hour}
+		s := Server{Store: db, URL: "http://127.0.0.1", Limits: store.Limits{PerHour: 1 << 30, Megabytes: 1 << 30}, Log: zerolog.New(os.Stdout), Listen: "127.0.0.1:0", Keep: time.Hour}
 		err = s.Run(context.Background())
 	}
 	panic(err)

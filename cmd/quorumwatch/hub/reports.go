@@ -15,13 +15,14 @@ import (
 
 // find returns the reports that a request asks for.
 func (h *hub) find(r *http.Request, by store.Token) ([]store.Report, error) {
-	text := r.FormValue("q")
+	var text strings.Builder
+	text.WriteString(r.FormValue("q"))
 	for _, key := range []string{"from", "to"} {
 		if day := r.FormValue(key); day != "" {
-			text += " " + key + ":" + day
+			text.WriteString(" " + key + ":" + day)
 		}
 	}
-	q, err := store.Parse(text)
+	q, err := store.Parse(text.String())
 	if err != nil {
 		return nil, err
 	}

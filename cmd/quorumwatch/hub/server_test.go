@@ -23,7 +23,7 @@ func TestURLWithTLS(t *testing.T) {
 
 	w := newWorld(t, filepath.Join(t.TempDir(), "hub.db"))
 	address := freeAddress(t)
-	runServer(t, &Server{Config: Config{Store: w.db}, Listen: address, TLS: &tls.Config{Certificates: lender.TLS.Certificates}, Keep: time.Hour})
+	runServer(t, &Server{Store: w.db, Listen: address, TLS: &tls.Config{Certificates: lender.TLS.Certificates}, Keep: time.Hour})
 
 	r, err := http.NewRequest("GET", "https://"+address, nil)
 	check(t, err)

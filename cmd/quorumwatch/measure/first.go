@@ -37,8 +37,7 @@ type firstFigures struct {
 
 // Path converts the path to today's form.
 func (p FirstPath) Path() whatif.Path {
-	path := whatif.Path{Peer: p.Peer, Node: p.Node, Link: p.Link}
-	path.Probes = whatif.Probes{
+	path := whatif.Path{Peer: p.Peer, Node: p.Node, Link: p.Link,
 		Sent: p.Received + p.Lost, Received: p.Received, LostThere: p.LostThere, LostBack: p.LostBack,
 		Burst: p.Burst, Gap: p.Gap, P50: p.P50, P99: p.P99, P999: p.P999, Max: p.Max,
 	}

@@ -195,16 +195,17 @@ func (h *Host) Describe(ctx context.Context, in *whatif.Measured, status corosyn
 		if x.Address.Is4() {
 			marks = fmt.Sprintf("TOS 0x%02x, %s", h.marks().TOS(), marks)
 		}
-		route := fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (%s)", x.Link, x.Address, x.Name, x.Kind, x.MTU, marks)
+		var route strings.Builder
+		route.WriteString(fmt.Sprintf("link %d: from %s on %s (%s, MTU %d), marked as knet's packets (%s)", x.Link, x.Address, x.Name, x.Kind, x.MTU, marks))
 		if len(x.Bonds) > 0 {
-			route += "; Corosync's packets may take another port of " + x.Bonds[0].Name
+			route.WriteString("; Corosync's packets may take another port of " + x.Bonds[0].Name)
 		}
 		for _, r := range facts.Routes {
 			if r.Link == x.Link && r.Interface != x.Name {
-				route += fmt.Sprintf("; packets to %s leave through %s", in.Cluster.Name(r.Node), r.Interface)
+				route.WriteString(fmt.Sprintf("; packets to %s leave through %s", in.Cluster.Name(r.Node), r.Interface))
 			}
 		}
-		in.Routes = append(in.Routes, route)
+		in.Routes = append(in.Routes, route.String())
 	}
 	if in.Linted == nil { // an agent's findings are better: they include the running Corosync
 		in.Findings, in.Linted = lint.Check(facts), h.Conf

@@ -100,10 +100,10 @@ func decodeFirstSchema(text []byte) (*SavedCheck, error) {
 	}
 
 	saved := &SavedCheck{
-		Checked: whatif.Checked{Length: old.Basis.Length, Gap: old.Headroom.Gap, Share: old.Headroom.Share, Limits: old.Limits},
-		answer:  bestFirst[rank],
-		token:   old.Headroom.Token,
-		round:   old.Ring.Round,
+		Length: old.Basis.Length, Gap: old.Headroom.Gap, Share: old.Headroom.Share, Limits: old.Limits,
+		answer: bestFirst[rank],
+		token:  old.Headroom.Token,
+		round:  old.Ring.Round,
 	}
 	for _, p := range old.Paths {
 		saved.Paths = append(saved.Paths, p.Path())

@@ -13,7 +13,7 @@ import (
 
 // DiffChecks returns the text that compares two answers, and whether the later answer or one of its limits is worse.
 func DiffChecks(earlier, later *SavedCheck, columns int) (diff *text.Writer, worse bool) {
-	d := checkDiff{Writer: text.Writer{Columns: columns}}
+	d := checkDiff{Columns: columns}
 	d.row("answer", earlier.answer.String(), later.answer.String())
 	d.row("measured", earlier.basis(), later.basis())
 	d.row("timeout", format.Time(earlier.token.Duration()), format.Time(later.token.Duration()))

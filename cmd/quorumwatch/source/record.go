@@ -81,7 +81,7 @@ func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in what
 		if p := &r.Paths[i]; p.Full.Bytes > 0 {
 			in.Full = append(in.Full, whatif.FullSize{
 				Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + size.Headers(p.Remote), Error: p.Full.Error,
-				Last: 10 * time.Second, Probes: whatif.Probes{Sent: p.Full.Sent, Received: p.Full.Received},
+				Last: 10 * time.Second, Sent: p.Full.Sent, Received: p.Full.Received,
 			})
 		}
 	}

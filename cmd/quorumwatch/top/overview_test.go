@@ -28,7 +28,7 @@ func TestWhole(t *testing.T) {
 }
 
 func checkWhole(t *testing.T, r *checker.Report) {
-	x := screen{Source: Source{Report: func() *checker.Report { return r }, Caption: func(time.Time) string { return "caption" }}}
+	x := screen{Report: func() *checker.Report { return r }, Caption: func(time.Time) string { return "caption" }}
 
 	var b strings.Builder
 	for _, l := range x.frame(r.At, 80, 24) {
@@ -67,7 +67,7 @@ func checkWhole(t *testing.T, r *checker.Report) {
 // TestScrolling checks that the keys reach every path, also if the first page has no room for any.
 func TestScrolling(t *testing.T) {
 	r := checkertest.Report(time.Now(), checkertest.Split, 5, 2)
-	x := screen{Source: Source{Report: func() *checker.Report { return r }}}
+	x := screen{Report: func() *checker.Report { return r }}
 
 	reached := map[*checker.Path]bool{}
 	for range len(r.Incidents) + len(r.Paths) {
@@ -91,7 +91,7 @@ func TestScrolling(t *testing.T) {
 
 func TestOutdatedReportHasItsAge(t *testing.T) {
 	r := checkertest.Report(time.Now(), checkertest.Healthy, 5, 2)
-	x := screen{Source: Source{Report: func() *checker.Report { return r }}}
+	x := screen{Report: func() *checker.Report { return r }}
 
 	if l := x.frame(r.At.Add(42*time.Second), 80, 24)[1]; !strings.HasPrefix(l.text, "? 42 s ago: Safe.") || l.mark != view.Unknown {
 		t.Errorf("%+v", l)

@@ -3,6 +3,7 @@ package top
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/view"
@@ -24,11 +25,12 @@ func (x *screen) matrix(r *checker.Report) {
 		cell = max(cell, 2)
 	}
 	x.add("", "Every path: rows probe, columns answer")
-	head := pad("", name+8)
+	var head strings.Builder
+	head.WriteString(pad("", name+8))
 	for _, n := range m.Nodes {
-		head += pad(format.Clip(n.Name, cell-1), -cell)
+		head.WriteString(pad(format.Clip(n.Name, cell-1), -cell))
 	}
-	x.add("", "%s", head)
+	x.add("", "%s", head.String())
 	for i, from := range m.Nodes {
 		if !x.matches(from.Name + " " + from.Site) {
 			continue
@@ -38,7 +40,8 @@ func (x *screen) matrix(r *checker.Report) {
 			if l > 0 {
 				label = ""
 			}
-			row := pad(label, name) + fmt.Sprintf(" link %d ", link)
+			var row strings.Builder
+			row.WriteString(pad(label, name) + fmt.Sprintf(" link %d ", link))
 			for k := range m.Nodes {
 				p := m.Path(i, k, l)
 				if i != k && (p.Mark() == view.Critical || p.Mark() == view.Warning && worst == view.Fine) {
@@ -62,10 +65,10 @@ func (x *screen) matrix(r *checker.Report) {
 						text += format.Loss(p.Loss)
 					}
 				}
-				row += pad(format.Clip(text, cell-1), -cell)
+				row.WriteString(pad(format.Clip(text, cell-1), -cell))
 			}
-			x.selectable(worst, "%s", row)
-			x.body[len(x.body)-1].text = format.Plain(row) // the sign does not fit
+			x.selectable(worst, "%s", row.String())
+			x.body[len(x.body)-1].text = format.Plain(row.String()) // the sign does not fit
 		}
 	}
 	x.add("", "")
@@ -125,7 +128,8 @@ func (x *screen) history(r *checker.Report) {
 	for i := range r.Paths {
 		p := &r.Paths[i]
 		periods, head := pad("", nameWidth+9), pad("", nameWidth+9)
-		text := pad(p.Peer.Name, nameWidth) + fmt.Sprintf(" link %d", p.Link)
+		var text strings.Builder
+		text.WriteString(pad(p.Peer.Name, nameWidth) + fmt.Sprintf(" link %d", p.Link))
 
 		for _, w := range p.Windows[max(len(p.Windows)-room, min(1, len(p.Windows))):] {
 			periods += pad("last "+format.Round(w.Length.Duration()), -lossWidth-gapWidth)
@@ -134,7 +138,7 @@ func (x *screen) history(r *checker.Report) {
 			if w.Received+w.Lost > 0 {
 				loss = format.Loss(w.PacketLoss())
 			}
-			text += " " + pad(loss, 1-lossWidth) + pad(format.Round(w.WorstGap.Duration()), -gapWidth)
+			text.WriteString(" " + pad(loss, 1-lossWidth) + pad(format.Round(w.WorstGap.Duration()), -gapWidth))
 		}
 
 		if i == 0 {
@@ -142,7 +146,7 @@ func (x *screen) history(r *checker.Report) {
 			x.add("", "%s", head)
 		}
 		if x.matches(p.Peer.Name) {
-			x.selectable("", "%s", text)
+			x.selectable("", "%s", text.String())
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestPages(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := readReport(t, c.report)
-			x := screen{Source: Source{Report: func() *checker.Report { return r }}}
+			x := screen{Report: func() *checker.Report { return r }}
 			var text strings.Builder
 			for _, key := range append(strings.Split(c.keys, ""), "") {
 				if key != "" && x.press(key) {
@@ -74,7 +74,7 @@ func TestPages(t *testing.T) {
 func TestKeys(t *testing.T) {
 	r := readReport(t, "healthy")
 	resized := 0
-	x := screen{Source: Source{Report: func() *checker.Report { return r }, Resize: func(step int) { resized += step }}}
+	x := screen{Report: func() *checker.Report { return r }, Resize: func(step int) { resized += step }}
 	for _, key := range []string{"/", "q", "m", "\x7f", "\r", "+", "+", "-", "\x1b[B", "\x1b[B", "\x1b[A"} {
 		x.frame(r.At, 80, 24)
 		if x.press(key) {
@@ -107,7 +107,7 @@ func TestLines(t *testing.T) {
 func TestMatrixIsPlain(t *testing.T) {
 	r := readReport(t, "healthy")
 	r.Cluster.Nodes[1].Name = "a\x1b[2J"
-	x := screen{Source: Source{Report: func() *checker.Report { return r }}, page: matrix}
+	x := screen{Report: func() *checker.Report { return r }, page: matrix}
 	for _, l := range x.frame(r.At, 80, 24) {
 		if strings.Contains(l.text, "\x1b") {
 			t.Errorf("control character in %q", l.text)

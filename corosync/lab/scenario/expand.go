@@ -146,8 +146,8 @@ func yamlKeys(typeName string) []string {
 			continue
 		}
 		var keys []string
-		for i := range t.NumField() {
-			if key := t.Field(i).Tag.Get("yaml"); key != "" && key != "-" {
+		for field := range t.Fields() {
+			if key := field.Tag.Get("yaml"); key != "" && key != "-" {
 				keys = append(keys, key)
 			}
 		}

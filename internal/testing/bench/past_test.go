@@ -142,7 +142,7 @@ func pathPoints(random *rand.Rand, length time.Duration) []history.Point {
 			trips.Add(time.Duration(300e3 * math.Exp(0.2*random.NormFloat64())))
 		}
 
-		w := stats.Window{Covered: length, WorstGap: upTo(random, 5*time.Millisecond), Counters: stats.Counters{Sent: sent}}
+		w := stats.Window{Covered: length, WorstGap: upTo(random, 5*time.Millisecond), Sent: sent}
 		if upTo(random, 20*time.Minute) < length {
 			w.Lost, w.LostForward, w.WorstGap = 1, 1, meshInterval
 		}
@@ -231,7 +231,7 @@ func (p past) record() *trace.Trace {
 	}
 	random := p.random(5)
 	last := p.cuts[len(p.cuts)-1]
-	downtime := []trace.Stretch{{Sample: trace.Sample{State: trace.Lost}, From: t.SlotOf(last.from.Sub(t.Start)), Until: t.SlotOf(last.to.Sub(t.Start))}}
+	downtime := []trace.Stretch{{State: trace.Lost, From: t.SlotOf(last.from.Sub(t.Start)), Until: t.SlotOf(last.to.Sub(t.Start))}}
 
 	for from := 1; from <= p.Nodes; from++ {
 		t.Nodes = append(t.Nodes, trace.Node{ID: uint32(from), Name: p.name(from), Site: p.site(from), Guests: p.Guests})

@@ -109,7 +109,7 @@ func newPeersRole(c cluster) (run func(context.Context) error, answer func(quest
 		var targets []probe.Target
 		for link := range c.Links {
 			targets = append(targets, probe.Target{
-				Path: probe.Path{Local: netip.MustParseAddr(meshAddr(link, node)), Remote: netip.MustParseAddr(meshAddr(link, 1))},
+				Local: netip.MustParseAddr(meshAddr(link, node)), Remote: netip.MustParseAddr(meshAddr(link, 1)),
 				Port: c.Port, Interval: meshInterval, FullSize: fullSize, FullInterval: fullInterval, TOS: 0x10, Priority: 6,
 			})
 		}

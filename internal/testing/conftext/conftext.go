@@ -54,14 +54,15 @@ func Addresses(format string) func(link, id int) string {
 
 // String returns the text of the file.
 func (c Conf) String() string {
-	totem := "version: 2;" + c.Totem
+	var totem strings.Builder
+	totem.WriteString("version: 2;" + c.Totem)
 	if c.Interfaces {
 		for i := range c.Links {
-			totem += fmt.Sprintf(";interface {;linknumber: %d;}", c.FirstLink+i)
+			totem.WriteString(fmt.Sprintf(";interface {;linknumber: %d;}", c.FirstLink+i))
 		}
 	}
 
-	return indent("totem {;" + totem + ";};nodelist {;" + c.nodelist() + "};quorum {;provider: corosync_votequorum;" + c.Quorum + ";};" + c.Rest)
+	return indent("totem {;" + totem.String() + ";};nodelist {;" + c.nodelist() + "};quorum {;provider: corosync_votequorum;" + c.Quorum + ";};" + c.Rest)
 }
 
 // Bytes returns the text of the file.

@@ -45,7 +45,7 @@ type Fresh struct {
 
 // Observe plays the fault of a step on fresh agents.
 func Observe(w World, pve *pvesim.Cluster, setup Setup, s Step) Fresh {
-	p := player{Life: Life{Setup: setup}, world: w, pve: pve}
+	p := player{Setup: setup, world: w, pve: pve}
 	p.watch = scenario.NewWatch(w, pve, setup.Cluster)
 	p.watch.Idle(time.Second)
 

@@ -9,7 +9,6 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/probe/route"
 )
 
 //go:embed testdata/corosync.conf
@@ -29,7 +28,7 @@ func findings(t *testing.T, s Scene) string {
 	for _, end := range Ends() {
 		for k, peer := range end.Peers {
 			exit := s.Network.Routes[peer.String()+" from "+end.Addr.String()][0]
-			in.Routes = append(in.Routes, lint.Route{Link: end.Link, Node: uint32(2 + k), Route: route.Route{Interface: exit}})
+			in.Routes = append(in.Routes, lint.Route{Link: end.Link, Node: uint32(2 + k), Interface: exit})
 		}
 	}
 

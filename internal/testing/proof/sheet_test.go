@@ -40,7 +40,7 @@ func sheetFault(seed uint64) (downtimes, losses []window) {
 	}
 	downtimes = []window{{at(10), 12 * time.Second, ""}, {at(36), 2500 * time.Millisecond, "a"}, {at(48), 1200 * time.Millisecond, "b"}}
 
-	for second := time.Duration(0); second < 56; second++ {
+	for second := range time.Duration(56) {
 		w := window{second*time.Second + time.Duration(random.IntN(700))*time.Millisecond, time.Duration(1+random.IntN(2)) * probeEvery, "b"}
 		near := func(o window) bool { return w.from > o.from-time.Second/2 && w.from < o.from+o.length+time.Second/2 }
 		if !slices.ContainsFunc(downtimes, near) {

@@ -72,8 +72,8 @@ func readPoints(t *testing.T) (points []point) {
 		}
 
 		points = append(points, point{
-			layout: layout{nodes: int(number(0)), device: number(1) == 1, guests: int(number(2))},
-			rtt:    length(3, time.Millisecond), set: strings.Fields(row[4]), fault: row[5],
+			nodes: int(number(0)), device: number(1) == 1, guests: int(number(2)),
+			rtt: length(3, time.Millisecond), set: strings.Fields(row[4]), fault: row[5],
 			loss: number(6) / 100, jitter: length(7, time.Millisecond), lasts: length(8, time.Second),
 			fields: row[:questions:questions],
 		})

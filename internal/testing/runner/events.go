@@ -43,7 +43,7 @@ type reader struct {
 // readEvents counts the results of one go test, and prints the output of its failed tests.
 func readEvents(events io.Reader, out io.Writer, informs bool) tally {
 	r := reader{
-		tally:      tally{skipped: map[string][]testName{}, passedIn: map[testName]int{}},
+		skipped: map[string][]testName{}, passedIn: map[testName]int{},
 		out:        out,
 		informs:    informs,
 		ofSubtests: map[testName]float64{},

@@ -166,7 +166,7 @@ func raceOfAll(t tree) stage {
 	race := flags("-race -cpu 1 -short -count=1 -timeout 30m -shuffle=on")
 
 	// The model would take 50 times as long. It is pure, so it is left as it is; so are password hashes.
-	for _, model := range strings.Fields("corosync/totem checker/incident checker/risk/model checker/risk/margin checker/risk/forecast checker/whatif") {
+	for model := range strings.FieldsSeq("corosync/totem checker/incident checker/risk/model checker/risk/margin checker/risk/forecast checker/whatif") {
 		race = append(race, "-gcflags="+module+"/"+model+"=-race=false")
 	}
 	race = append(race, "-gcflags=golang.org/x/crypto/...=-race=false")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -58,14 +59,15 @@ const (
 
 // String describes the drill in one line.
 func (d Drill) String() string {
-	text := d.Cluster.String()
+	var text strings.Builder
+	text.WriteString(d.Cluster.String())
 	if len(d.Armed) > 0 {
-		text += ", armed: " + d.Cluster.list(d.Armed)
+		text.WriteString(", armed: " + d.Cluster.list(d.Armed))
 	}
 	for _, s := range d.Steps {
-		text += fmt.Sprintf("; after %v %s", s.After, s.Fault.Name)
+		text.WriteString(fmt.Sprintf("; after %v %s", s.After, s.Fault.Name))
 	}
-	return text + "; the administrator " + string(d.Conduct)
+	return text.String() + "; the administrator " + string(d.Conduct)
 }
 
 // GenerateDrill returns the drill of a seed. It has the cluster and the faults that Generate gives that seed, and may add

@@ -174,7 +174,7 @@ type drillPlay struct {
 //     repair, what is over is in the past tense, and each next failure counts the guests that are going down already.
 func PlayDrill(w World, pve *pvesim.Cluster, d Drill) DrillResult {
 	p := &drillPlay{
-		player: &player{Scenario: Scenario{Seed: d.Seed, Cluster: d.Cluster}, world: w, oracle: newOracle(w, d.Cluster)},
+		player: &player{Seed: d.Seed, Cluster: d.Cluster, world: w, oracle: newOracle(w, d.Cluster)},
 		drill:  d, pve: pve, random: rand.New(rand.NewPCG(d.Seed, 35)),
 		judged: map[string]bool{}, viewed: map[uint32]string{}, allOver: map[uint32]bool{}, views: newViews(),
 	}

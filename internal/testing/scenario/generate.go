@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
@@ -23,11 +24,12 @@ type Scenario struct {
 
 // String describes the scenario in one line.
 func (c Scenario) String() string {
-	text := fmt.Sprintf("%v: %s", c.Cluster, c.Faults[0].Name)
+	var text strings.Builder
+	text.WriteString(fmt.Sprintf("%v: %s", c.Cluster, c.Faults[0].Name))
 	for _, f := range c.Faults[1:] {
-		text += fmt.Sprintf("; %v later %s", c.Apart, f.Name)
+		text.WriteString(fmt.Sprintf("; %v later %s", c.Apart, f.Name))
 	}
-	return text
+	return text.String()
 }
 
 // Generate returns the scenario of a seed, for a cluster of 2 to mostNodes nodes.

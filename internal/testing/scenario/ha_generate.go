@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 )
 
@@ -66,15 +67,16 @@ var (
 
 // String describes the scenario.
 func (c HAScenario) String() string {
-	text := fmt.Sprintf("%v; armed: %s; manager: %s", c.Cluster, c.Cluster.list(c.Armed), c.Cluster.list([]uint32{c.Manager}))
+	var text strings.Builder
+	text.WriteString(fmt.Sprintf("%v; armed: %s; manager: %s", c.Cluster, c.Cluster.list(c.Armed), c.Cluster.list([]uint32{c.Manager})))
 	for _, a := range c.Acts {
 		lasts := a.Lasts.String()
 		if a.Lasts == AtDeadline {
 			lasts = "until the deadline"
 		}
-		text += fmt.Sprintf("\n  after %v, %s: %s (%s)", a.After, c.Cluster.list([]uint32{a.Node}), a.Kind, lasts)
+		text.WriteString(fmt.Sprintf("\n  after %v, %s: %s (%s)", a.After, c.Cluster.list([]uint32{a.Node}), a.Kind, lasts))
 	}
-	return text
+	return text.String()
 }
 
 // GenerateHA returns the scenario of a seed. The seeds take the kinds of faults and of normal work in turn.

@@ -268,14 +268,15 @@ func (o *oracle) readMessages(all []Message) {
 
 // tellReport writes to the story what an agent says, if more than its figures have changed.
 func (o *oracle) tellReport(r *checker.Report) {
-	text := r.Standing.State.String() + ": " + r.Standing.Reason.String()
+	var text strings.Builder
+	text.WriteString(r.Standing.State.String() + ": " + r.Standing.Reason.String())
 	for _, i := range r.Incidents {
-		text += fmt.Sprintf(" [%s %v: %v]", i.Key, i.Severity, i.Title)
+		text.WriteString(fmt.Sprintf(" [%s %v: %v]", i.Key, i.Severity, i.Title))
 	}
 
-	if words := figures.ReplaceAllString(text, ""); words != o.said[r.Node.ID] {
+	if words := figures.ReplaceAllString(text.String(), ""); words != o.said[r.Node.ID] {
 		o.said[r.Node.ID] = words
-		o.tell("%s says %s", r.Node.Name, text)
+		o.tell("%s says %s", r.Node.Name, text.String())
 	}
 }
 

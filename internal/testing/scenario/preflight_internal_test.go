@@ -10,7 +10,7 @@ import (
 // TestEveryQuestionIsCarriedOut checks that no question of the table escapes the comparison with the daemons.
 func TestEveryQuestionIsCarriedOut(t *testing.T) {
 	c := Cluster{Sites: []int{2, 2}, Links: 2, Device: &Device{}}
-	p := &player{Scenario: Scenario{Cluster: c}}
+	p := &player{Cluster: c}
 
 	// TestRealPreflight stops sites; a generated scenario may not know its sites yet.
 	done := map[string]bool{preflight.KindOf(c.SiteWork(SiteName(0)).Question).Name: true}

@@ -15,7 +15,7 @@ func NewWatch(w World, pve *pvesim.Cluster, c Cluster) Watch {
 	o := newOracle(w, c)
 	o.messages = len(w.Messages())
 
-	p := &drillPlay{player: &player{Scenario: Scenario{Cluster: c}, world: w, oracle: o}, pve: pve}
+	p := &drillPlay{player: &player{Cluster: c, world: w, oracle: o}, pve: pve}
 	watch := Watch{p}
 	p.also = watch.stepPVE
 

@@ -176,7 +176,7 @@ var always = []fault.Span{{Until: fault.Never}}
 
 // fault returns what the line does, without its place.
 func (l Line) fault() fault.Timed {
-	f := fault.Timed{Fault: fault.Fault{What: fault.Loses, Loss: l.Loss}, Episodes: l.interruptions}
+	f := fault.Timed{What: fault.Loses, Loss: l.Loss, Episodes: l.interruptions}
 
 	switch l.Kind {
 	case Steady:

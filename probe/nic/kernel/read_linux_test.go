@@ -17,9 +17,9 @@ import (
 // TestRead reads a bridge with a container attached, in its own network namespace.
 func TestRead(t *testing.T) {
 	namespace(t)
-	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "vmbr0", MTU: 1500}}
+	bridge := &netlink.Bridge{Name: "vmbr0", MTU: 1500}
 	must(t, netlink.LinkAdd(bridge))
-	veth := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "veth101i0"}, PeerName: "guest"}
+	veth := &netlink.Veth{Name: "veth101i0", PeerName: "guest"}
 	must(t, netlink.LinkAdd(veth))
 	must(t, netlink.LinkSetMaster(veth, bridge))
 	set(t, bridge, "10.0.0.1/24", 0)
@@ -81,8 +81,8 @@ func must(t *testing.T, err error) {
 // TestRoute checks the routes to a neighbour, to a host behind a router, and those that a VPN takes with a policy rule.
 func TestRoute(t *testing.T) {
 	namespace(t)
-	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "vmbr0", MTU: 1500}}
-	vpn := &netlink.Tuntap{LinkAttrs: netlink.LinkAttrs{Name: "tailscale0"}, Mode: netlink.TUNTAP_MODE_TUN}
+	bridge := &netlink.Bridge{Name: "vmbr0", MTU: 1500}
+	vpn := &netlink.Tuntap{Name: "tailscale0", Mode: netlink.TUNTAP_MODE_TUN}
 	for _, l := range []netlink.Link{bridge, vpn} {
 		must(t, netlink.LinkAdd(l))
 		must(t, netlink.LinkSetUp(l))

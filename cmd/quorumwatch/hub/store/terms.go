@@ -109,7 +109,7 @@ func exactly(kind byte, value string) span {
 // to:2026-12-31, and words. A report must match all of them. A word also matches the beginning of a longer one.
 func Parse(text string) (Query, error) {
 	var q Query
-	for _, field := range strings.Fields(spaceAfterKey.ReplaceAllString(text, "$1:")) {
+	for field := range strings.FieldsSeq(spaceAfterKey.ReplaceAllString(text, "$1:")) {
 		key, value, _ := strings.Cut(strings.ToLower(field), ":")
 		number, isNumber := strings.CutPrefix(key, "as")
 		as, notAS := strconv.ParseUint(number, 10, 32)
