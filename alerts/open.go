@@ -12,9 +12,12 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file compares each open alert with the last notification about it, and decides which notification is due.
+// This file compares each open alert with the last notification about it, and decides which notification is due. The
+// ledger has one Entry for each key: the last notification that any agent has sent to this receiver. With config.Everyone, every
+// node sends its own notifications, because the receiver merges them.
 
-// aboutOpen returns the notifications that are due for the open alerts, and marks their keys as open.
+// aboutOpen returns the notifications that are due for the open alerts. It also records their keys in l.open, so that none of
+// them is closed.
 func (l *ledger) aboutOpen(now time.Time, s Input) (all []due) {
 	list := s.Report.Alerts.Open
 
@@ -30,7 +33,7 @@ func (l *ledger) aboutOpen(now time.Time, s Input) (all []due) {
 		taken[name] = true
 
 		if e, ok := l.Sent[name]; ok && e.Title.IsZero() && !l.abandoned(now, a, name, s.Peers) {
-			// A peer sent the notification, and bulletins carry no text. Fill in the text of this node's incident, which also
+			// A peer sent the notification, and peers share what they sent, but not its wording. Fill in the text of this node's incident, which also
 			// entitles this node to close the alert later.
 			e.Title, e.Past, e.Cause, e.Since = a.Incident.Fault.Text, a.Incident.Fault.Past, a.Incident.Cause, a.Since
 			l.Sent[name] = e
@@ -198,8 +201,8 @@ func (l *ledger) covered(a *checker.Alert) bool {
 	return false
 }
 
-// clearedSince reports whether an all-clear was sent after e, under any key. If a new fault takes the key of that all-clear, the
-// outage falls back to an older entry, and would send a second all-clear (TestFaultsAfterSwitch).
+// clearedSince reports whether an all-clear was sent after e, under any key. A new fault can reuse the key of that all-clear. The
+// outage is then compared with an older notification, and would send a second all-clear (TestFaultsAfterSwitch).
 func (l *ledger) clearedSince(e Entry) bool {
 	for _, other := range l.Sent {
 		if other.Phase == outage.PhaseRecovered && !other.Over && other.At.After(e.At) {

@@ -186,7 +186,7 @@ func (in InstructionWords) onNodes() Wording {
 	case incident.ActionAwaitRing:
 		return step("wait and change nothing: Corosync needs a moment to form a new ring")
 	case incident.ActionWatch:
-		return step("change nothing yet: the agents have not located the fault").help("`quorumwatch top` shows all paths")
+		return step("change nothing yet: the agents do not know yet what to repair").help("`quorumwatch top` shows all paths")
 	case incident.ActionAwaitHA:
 		return step("wait and change nothing: HA will start the guests when the old locks have expired").help("`ha-manager status` shows its progress")
 	case incident.ActionReadLog:

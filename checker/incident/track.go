@@ -20,6 +20,9 @@ const (
 	firstAnswerFor = 3 * time.Second
 )
 
+// A fault is a set of bad paths with the place that explains them: a node, a site, a link or a switch. It is "whole" if all paths
+// of that place are bad, so that the place is certain. Otherwise its place is a guess from the shape of the bad paths.
+
 // track assigns each fault to its incident. It moves an incident whose place turns out to be wrong, and opens an incident for a new
 // fault.
 func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
@@ -31,6 +34,8 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 
 		for _, b := range f.paths {
 			i := s.owner(e, f, b.Path)
+
+			// Symptoms that are too weak to open an incident still count for one that had evidence a few seconds ago.
 			if i != nil && (len(confirmed) > 0 || e.Now.Sub(i.LastEvidence) <= activeFor) {
 				i.add(e, i.measured(e.Now, passed), b)
 			}
@@ -38,19 +43,19 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	}
 
 	for k := range s.Open {
-		s.findPart(e, &s.Open[k], faults)
+		s.findPart(e, &s.Open[k], faults) // If a presumed switch is disproved, the text must name something else.
 	}
 }
 
-// confirmed returns the paths of a fault that have been bad enough, for long enough, to open an incident. If the ring has a cost
-// that no incident explains, weak symptoms suffice, because they are the best explanation available.
+// confirmed returns the paths of a fault that have been bad enough, for long enough, to open an incident. If Corosync has lost its
+// token, a member or quorum, and no incident explains that, weak symptoms suffice, because they are the best explanation available.
 func (s *State) confirmed(e *Evidence, f fault) []Path {
 	costly := slices.ContainsFunc(s.costs, func(c Cost) bool { return s.unexplained(e, c) })
 	mayBeCards := f.kind == impaired && f.mayBeCards(e)
 
 	var paths []Path
 	for _, b := range f.paths {
-		wait := s.bad.settles(b)
+		wait := s.bad.settles(b) // how long this kind of symptom must last
 		if mayBeCards {
 			wait = max(wait, cardFor)
 		}
@@ -58,9 +63,11 @@ func (s *State) confirmed(e *Evidence, f fault) []Path {
 			wait = max(wait, e.UnprobedFor)
 		}
 		if f.kind == silent && !b.witnessed && s.atStart(b.first) {
+			// This agent has only just started, and has never had an answer on the path.
 			wait = max(wait, firstAnswerFor)
 		}
 
+		// The path is bad enough for a warning now. A silence must also have been so without a break, or it is only a short gap.
 		age := e.Now.Sub(b.first)
 		lasting := e.Now.Sub(b.warned) < breakFor && (f.kind == impaired || b.warned.Sub(b.steady) >= standFor)
 		if (lasting && age >= wait) || (costly && age >= settleFor) {
@@ -83,8 +90,8 @@ func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fa
 	paths := pathsOn(AllLinks, f.paths)
 	unclaimed := slices.ContainsFunc(confirmed, func(p Path) bool { return s.owner(e, f, p) == nil })
 	if !unclaimed && (!f.whole || f.kind == unlinked) {
-		// All paths have an incident. A guessed place must not move one, because the guess changes while the evidence fades after a
-		// repair.
+		// All paths have an incident. The place is a guess, or only knet reports the paths down. Such a place must not move an
+		// incident, because it changes while the evidence fades after a repair.
 		return
 	}
 
@@ -94,22 +101,27 @@ func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fa
 		}
 		if f.kind == silent {
 			if f.outlasts(e.GapPasses) && (i.Steady || i.Tolerated || i.resumed()) {
-				// A link with a persistent fault has now failed completely. That is a new fault with its own start.
+				// A link with persistent packet loss or delay has been silent for longer than Corosync tolerates. That is a new fault
+				// with its own start.
 				i = s.beginCut(e, *i, f.since)
 			}
 			i.renewed = instants.Later(i.renewed, f.since)
-			i.dateCutAfterStalls(f)
+			i.dateCutAfterStalls(f) // Earlier stalls of the node must not count as part of the cut.
 		}
 
 		switch piece := s.predecessor(e, f, all); {
 		case !i.Place.crossesAll(paths):
+			// The fault has spread beyond the place of its incident.
 			s.extend(e, i, f.place, paths)
 		case piece == nil || !f.whole || !piece.partOf(f.place):
+			// No second incident has a part of this fault, so there is nothing to merge.
 		case f.kind == silent:
-			// A second incident has a part of the cut, because a peer reported that part late. Moving absorbs it.
+			// A second incident has a part of the cut, because a peer reported that part late. A move to its own place makes i
+			// absorb that incident.
 			s.move(e, i, i.Named)
 		case piece.isIntermittent():
-			// Packet loss first shows on some paths only, and as short gaps, which opened a second incident. Merge the two.
+			// Packet loss first shows on some paths only, and as short gaps, which opened a second incident. That older
+			// incident moves to the place of i, and absorbs i.
 			s.move(e, piece, i.Named)
 		}
 		return
@@ -146,7 +158,7 @@ func (s *State) inPieces(e *Evidence, f fault) bool {
 	})
 }
 
-// at returns the open incident that is at a place, or has its key. It is nil if there is none.
+// at returns the open incident that is at p, or that was opened at p and still has its key. It is nil if there is none.
 func (s *State) at(p Place) *Incident {
 	key := p.Key()
 	if i := s.Open.find(key); i != nil {

@@ -52,7 +52,7 @@ func (s *situation) lostHeadline() facts.Headline {
 
 func (s *situation) noCorosyncHeadline() facts.Headline {
 	daemon := &s.report.Corosync
-	why := format.TextOf(cmp.Or(daemon.Reason, "the state of Corosync is: "+daemon.State))
+	why := format.TextOf(cmp.Or(daemon.Reason, "the last query of Corosync had the result \""+daemon.State+"\""))
 
 	return facts.HeadlineOf("%s gets no answer from Corosync", cmp.Or(s.Local.Name, "this node")).So(why)
 }

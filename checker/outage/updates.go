@@ -9,7 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/instants"
 )
 
-// This file decides which changes of the danger are updates. Each update is a notification to a person who may be asleep, so a
+// This file decides which changes during an outage are worth an update. Each update is a notification to a person who may be asleep, so a
 // change that is predicted, short or repeated is usually not an update.
 //
 //	phase      entered when                                                                   by
@@ -145,7 +145,8 @@ func (o *Outage) followThreats(in *Input, unstable bool) {
 		// Alarms keep recurring. Say so once, unless a worse phase has been announced, instead of paging for each alarm.
 		o.enter(in, PhaseUnstable, at, Detail{})
 	case first && d.Decided && (!in.Impact.Result.At.Before(in.Now) || at.Before(in.Now)):
-		// Corosync has already decided when the alarm begins, so skip the prediction and report the result.
+		// Corosync has already decided when the alarm begins, so skip the prediction and report the result. The result must be from
+		// this step, unless the alarm itself is backdated: an older result belongs to an earlier partition.
 		o.enter(in, PhaseSplit, at, Detail{Result: true})
 	case first:
 		o.enter(in, PhaseDanger, at, Detail{})
@@ -204,7 +205,7 @@ func (o *Outage) followNewThreats(in *Input, throttled, onLastLink bool) {
 		if !t.Since.After(o.lastUpdate) || !o.isDue(in, t, throttled, onLastLink) {
 			continue
 		}
-		o.long = slices.DeleteFunc(slices.Clone(o.long), t.sameAs)
+		o.long = slices.DeleteFunc(slices.Clone(o.long), t.sameAs) // Its next return must last again before it is reported.
 
 		switch {
 		case t.Kind == Countdown && (t.Own || !in.Danger.Decided):

@@ -48,7 +48,7 @@ func (a *account) addLRMEffects(f *facts.Facts, stuck []facts.HAWait) {
 	if len(waiting) > 0 {
 		a.add(incident.EffectGuests, format.Textf("HA cannot start, stop or move %s", format.Few(waiting)))
 	}
-	a.add(incident.EffectAtStake, format.TextOf("any guest that HA recovers there will stay down"))
+	a.add(incident.EffectAtStake, format.TextOf("guests that HA moves there will not start"))
 }
 
 // addGuests describes guests that stay in the same state.

@@ -51,7 +51,7 @@ func disarmedFindings(f *facts.Facts) []checker.Finding {
 
 // DisarmedAccount describes HA that is disarmed, or is being disarmed. It has one effect.
 func DisarmedAccount(f *facts.Facts) (a account) {
-	state, effect := "disarmed", "no node will be fenced, and HA will not restart any guest"
+	state, effect := "disarmed", "if a node fails meanwhile, HA will not restart its guests"
 	if f.In.Proxmox.HA.State == proxmox.HADisarming {
 		state, effect = "disarming", "a node whose watchdog is still open can be fenced"
 	}
