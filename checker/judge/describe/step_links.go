@@ -46,7 +46,7 @@ func deadLinkFirst(f *facts.Facts, action incident.Action, paths incident.Target
 		return in, false
 	}
 
-	at, ofCut := linksAt(f, paths), slices.Contains(restoresPaths, action)
+	at, ofCut := linksAt(f, paths, action == incident.ActionStopLoss && paths.Link == incident.AllLinks), slices.Contains(restoresPaths, action)
 	if at.last == incident.AllLinks || at.dead[paths.Link] > 0 || (at.cut && ofCut) {
 		// The action is safe: every pair has two working links, the target link is already down, or the action restores a pair that
 		// has no link left.
@@ -85,9 +85,10 @@ type targetLinks struct {
 	last  int         // It is the only link left for some pair. AllLinks: there is no such pair.
 }
 
-func linksAt(f *facts.Facts, t incident.Target) targetLinks {
+// linksAt returns the state of the links of a target. allLossy says that all of them lose packets. knet then takes one or the other
+// down for a moment, and such a link needs no repair of its own.
+func linksAt(f *facts.Facts, t incident.Target, allLossy bool) targetLinks {
 	at := targetLinks{dead: map[int]int{}, last: incident.AllLinks}
-	onAllLinks := t.Link == incident.AllLinks
 	t.Link = incident.AllLinks
 
 	graded, down := map[facts.Pair]bool{}, map[incident.Path]bool{}
@@ -95,17 +96,17 @@ func linksAt(f *facts.Facts, t incident.Target) targetLinks {
 		if p := g.Path; covers(t, p) && !f.Departed(p.A) && !f.Departed(p.B) {
 			graded[facts.PairOf(p.A, p.B)] = true
 
-			// If all links lose packets, knet takes one or the other down for a moment. Such a link needs no repair of its own.
-			flaps := onAllLinks && (f.Damage[p] == facts.LosesSome || f.Damage[p] == facts.LosesMuch)
+			flaps := allLossy && (f.Damage[p] == facts.LosesSome || f.Damage[p] == facts.LosesMuch)
 			down[p] = down[p] || (g.Health == facts.LinkDown && !flaps && !facts.LinkReturns(f, p.Link))
 		}
 	}
+	silent := func(p incident.Path) bool { return f.Damage[p] == facts.CarriesNothing && (down[p] || !allLossy) }
 
 	for p := range graded {
 		// knet and the bulletins report a repair late. If they suggest that no link is left, trust only the recent probes.
-		dead, left := splitLinks(f, p, func(x incident.Path) bool { return down[x] || f.Damage[x] == facts.CarriesNothing })
+		dead, left := splitLinks(f, p, func(x incident.Path) bool { return down[x] || silent(x) })
 		if len(left) == 0 {
-			dead, left = splitLinks(f, p, func(x incident.Path) bool { return f.Damage[x] == facts.CarriesNothing })
+			dead, left = splitLinks(f, p, silent)
 		}
 
 		switch len(left) {

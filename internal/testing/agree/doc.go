@@ -4,7 +4,7 @@
 //
 //   - True: what a new message or a view says of a link, a node or a guest was true at some moment of the last 5 s.
 //   - QuietAfterRepair: once the last fault has ended, only a fence that really comes is news. The step is to wait, or to
-//     undo something. The agents have 5 s to notice. After a loss they also have the time in which ten more probes would be
+//     undo something. The agents have 5 s to notice, and the views 5 s more. After a loss they also have the time in which ten more probes would be
 //     lost, and after a fault with pauses two of its periods. The views, but no page, may expect such a fault back for as long
 //     as docs/incidents.md says: for its recovery period, and for 10 min if gaps or a stall have caused a token timeout.
 //   - NoEarlyAllClear: no good news is followed within 20 s by a page, unless the world got worse in between.

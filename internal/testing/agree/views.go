@@ -55,7 +55,7 @@ func (o *Oracle) checkViews(now time.Duration) {
 		o.check(OneAnswer, now, node, secondAnswer(r))
 		o.checkSteady(now, r)
 
-		if o.world.repairedAt(now) && now >= o.world.present().expectedUntil {
+		if before := now - statusHolds; o.world.repairedAt(now) && o.world.repairedAt(before) && before >= o.world.present().expectedUntil {
 			o.check(QuietAfterRepair, now, node, workIn(r.Standing.Instruction))
 		}
 		if flaw, applies := secondFigure(r, reports); applies {

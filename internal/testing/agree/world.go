@@ -93,8 +93,11 @@ type world struct {
 	tokenLosses uint64 // It is the sum of all daemons' counters.
 }
 
-// These are the promises of docs/incidents.md. The oracle has its own copy, so that it does not share a mistake of the policy.
+// These are the promises of docs/incidents.md and docs/standing.md. The oracle has its own copy, so that it does not share a mistake of the policy.
 const (
+	// The views keep a recommended action for statusHolds after its reason has ended.
+	statusHolds = 5 * time.Second
+
 	// After a gap, a flap or a stall, a token timeout counts for tokenCounts.
 	tokenCounts = 10 * time.Minute
 

@@ -1,6 +1,7 @@
 package scorecard
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -82,5 +83,22 @@ func checkResult(t *testing.T, c Case, r Result) {
 	}
 	if c.DeadlineAt > 0 && r.Deadline != Held {
 		t.Errorf("deadline: %s", r.Deadline)
+	}
+}
+
+// TestKnetFlapNeedsNoRepair: both links lose 5 % of their packets, and after 53 s knet takes link 0 down for a moment.
+func TestKnetFlapNeedsNoRepair(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t)
+
+	c, err := Named("5011")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Faults[0].Until, c.Tail = time.Minute, 0
+
+	story := Play(t, c).Story(false)
+	if !strings.Contains(story, "stop-loss") || strings.Contains(story, "repair-other-links") {
+		t.Error(story)
 	}
 }
