@@ -114,7 +114,7 @@ func (f mapFault) pattern(observer uint32) string {
 	}
 
 	// The figure is the share of the packets in one direction, as in the headline: 15 %.
-	state := `loses ([89]\.\d|1\d|2[0-2]) %` + direction
+	state := `has ([89]\.\d|1\d|2[0-2]) % packet loss` + direction
 	if f.loss == 1 {
 		state = "is down" + direction + ` for 1\d s`
 	}
