@@ -158,7 +158,7 @@ func TestCheckRemembersLastNight(t *testing.T) {
 	defer s.Close()
 
 	status, out, errs := runCommand(t, "check", "--agent", s.URL)
-	want := "lost the token 3 times in the last 7 days, on " + yesterday.Begin.Format("2 January") + " between 02:00 and 03:00"
+	want := "The token timed out 3 times in the last 7 days, on " + yesterday.Begin.Format("2 January") + " between 02:00 and 03:00"
 	if status != 1 || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 		t.Errorf("status %d, want 1 and %q:\n%s%s", status, want, out, errs)
 	}

@@ -75,10 +75,11 @@ func (t *Trace) At(slot int) time.Duration { return time.Duration(slot) * t.Slot
 
 // SlotOf returns the slot that contains an instant since Start.
 func (t *Trace) SlotOf(at time.Duration) int {
-	if at < 0 {
-		return int((at - t.Slot + 1) / t.Slot)
+	slot := int(at / t.Slot)
+	if at%t.Slot < 0 { // Round down without subtracting from at, which is the smallest Duration for the zero time.
+		slot--
 	}
-	return int(at / t.Slot)
+	return slot
 }
 
 // Span returns the first slot with samples and the end (exclusive) of the last one. Both are 0 if there are no samples.

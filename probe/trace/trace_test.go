@@ -238,3 +238,17 @@ func TestRedact(t *testing.T) {
 		}
 	}
 }
+
+// TestSlotOf includes the distance to the zero time, which is the beginning of a path that has no period yet.
+func TestSlotOf(t *testing.T) {
+	record := Trace{Start: time.Unix(1e9, 0), Slot: 50 * time.Millisecond}
+
+	for at, want := range map[time.Duration]int{0: 0, record.Slot - 1: 0, record.Slot: 1, -1: -1, -record.Slot: -1, -record.Slot - 1: -2} {
+		if got := record.SlotOf(at); got != want {
+			t.Errorf("%v is in slot %d, want %d", at, got, want)
+		}
+	}
+	if got := record.SlotOf(time.Time{}.Sub(record.Start)); got >= 0 {
+		t.Errorf("the zero time is in slot %d", got)
+	}
+}

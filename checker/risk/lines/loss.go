@@ -126,7 +126,7 @@ func measureLoss(count counter, c model.Cluster) steadyLoss {
 		since += width * out.uneven.whole().from
 	} else {
 		for _, path := range losing {
-			since = max(since, count.steadySince(path))
+			since = max(since, min(count.steadySince(path), end)) // The periods may be newer than the record.
 		}
 	}
 	if since > first {
