@@ -24,8 +24,8 @@ import (
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
-// TestViewsAgree: from the first message on, all nodes show one setting for a slow fault. Message, status, advise, check
-// and page have the same setting, figure, place and state. Once the setting is applied, no view asks for more.
+// TestViewsAgree: once the agents have tested a setting for a recurring delay, all nodes show that one. Status, advise, check
+// and page have the same setting, and the figure, place and state of the first message. Once the setting is applied, no view asks for more.
 func TestViewsAgree(t *testing.T) {
 	tier.Nightly(t)
 	tier.NoRace(t)
@@ -50,7 +50,7 @@ func TestViewsAgree(t *testing.T) {
 			defer func() { t.Log(record.Story(false)) }()
 
 			if len(w.settings) != 1 || len(w.nodes) == 0 {
-				t.Fatalf("the settings are %q; %d nodes had one when the message was sent", w.settings, len(w.nodes))
+				t.Fatalf("the settings are %q; %d nodes had one within 5 s of the first", w.settings, len(w.nodes))
 			}
 			if len(w.afterCure) > 0 {
 				t.Errorf("after the cure, agents ask for %q", w.afterCure)
@@ -142,10 +142,11 @@ type cureWatch struct {
 	cureAt time.Duration
 
 	message             scorecard.Message
+	proposedAt          time.Duration // when the first agent had a setting
 	settings, afterCure []string
 	shown, looks        int
 
-	nodes      []frozenAgent // as soon as all have the setting, at most 5 s after the message
+	nodes      []frozenAgent // as soon as all have the setting, at most 5 s after the first
 	comparedAt time.Duration
 
 	beforeCure *frozenAgent // one agent, in the last ten seconds before the cure
@@ -177,7 +178,10 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 			}
 		}
 	}
-	if before {
+	if showing > 0 && w.proposedAt == 0 {
+		w.proposedAt = scene.At
+	}
+	if before && w.proposedAt > 0 {
 		w.shown, w.looks = w.shown+showing, w.looks+len(scene.Agents)
 	}
 
@@ -190,7 +194,7 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 		w.tolerating = new(freeze(first))
 	}
 
-	if w.nodes == nil && showing == len(scene.Agents) && scene.At-w.message.At <= 5*time.Second {
+	if w.nodes == nil && showing == len(scene.Agents) && scene.At-w.proposedAt <= 5*time.Second {
 		w.comparedAt = scene.At
 		for _, a := range scene.Agents {
 			w.nodes = append(w.nodes, freeze(a))
@@ -200,10 +204,6 @@ func (w *cureWatch) look(scene scorecard.Scene) {
 
 // compareNodes compares all nodes with the message. Each counts for itself, so their figures may differ a little.
 func (w *cureWatch) compareNodes(t *testing.T) {
-	if !strings.Contains(w.message.Text, "quorumwatch advise") { // compareRecord checks that this prints the setting.
-		t.Errorf("the message does not lead to the setting:\n%s", w.message.Text)
-	}
-
 	first := w.nodes[0].report
 	for _, n := range w.nodes {
 		i := view.Mitigable(n.report)

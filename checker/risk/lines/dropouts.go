@@ -66,7 +66,7 @@ func (x *interruption) cutsAllLinks(h hit, c model.Cluster) bool {
 
 	for _, link := range c.Links {
 		path := trace.Path{From: h.path.From, To: h.path.To, Link: link.Number}
-		if other, _ := x.hitAt(path, middle); other.State != trace.Lost && other.Delay < nearlyLost {
+		if other, _ := x.hitAt(path, middle); other.State != trace.Lost && other.Delay < trace.NearlyLost {
 			return false
 		}
 	}

@@ -68,14 +68,16 @@ func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Durat
 				late := v.State == trace.Arrived && v.Delay >= c.Timeouts.Token/lateShare
 
 				lost := isLoss(series, v, longest)
-				stalled := v.State == trace.Lost && series.At(v.Until).Delay >= nearlyLost
+				stalled := v.State == trace.Lost && series.At(v.Until).Delay >= trace.NearlyLost
 
 				var found []hit
 				switch {
 				case stalled && (!lost || mayBeFrozen(t, c, hit{v, path})):
 					eventUntil = v.Until + t.SlotOf(2*series.At(v.Until).Delay) // The delay may be half of a round trip.
 				case stalled:
-					found = heldUp(hit{v, path}, series.At(v.Until).Delay-usual[path], t.Slot)
+					for _, late := range trace.HeldUp(v, series.At(v.Until).Delay-usual[path], t.Slot) {
+						found = append(found, hit{late, path})
+					}
 				case late && v.From >= eventUntil, lost:
 					found = []hit{{v, path}}
 				}
@@ -94,21 +96,9 @@ func lateOrLost(t *trace.Trace, c model.Cluster, usual map[trace.Path]time.Durat
 // takes its packets late, too, but sends none.
 func mayBeFrozen(t *trace.Trace, c model.Cluster, h hit) bool {
 	back := t.Paths[wayBack(h.path)]
-	sends := back != nil && back.At(h.Until+t.SlotOf(nearlyLost/2)).State != trace.Unknown
+	sends := back != nil && back.At(h.Until+t.SlotOf(trace.NearlyLost/2)).State != trace.Unknown
 
 	return !sends && h.Len() > t.SlotOf(onset.LongestInterruption(c.Timeouts.Token))
-}
-
-// A probe counts as lost after a second. If the next one has taken nearlyLost, it was only held up for longer.
-const nearlyLost = 850 * time.Millisecond
-
-// heldUp returns the packets of a hit as late ones. They have arrived together with the next, which has waited for that long.
-func heldUp(h hit, next, slot time.Duration) (late []hit) {
-	for at := h.From; at < h.Until; at++ {
-		waited := trace.Sample{State: trace.Arrived, Delay: next + time.Duration(h.Until-at)*slot}
-		late = append(late, hit{trace.Stretch{From: at, Until: at + 1, Sample: waited}, h.path})
-	}
-	return late
 }
 
 // bursts says for each slot whether it lies in a run of slots that have lost more packets than chance explains. A burst

@@ -109,7 +109,8 @@ func (l Loader) FromTrace(t *trace.Trace) (c whatif.Cluster, adopted *trace.Trac
 		return c, nil, err
 	}
 
-	t = c.Adopt(t)
+	// The agents judge packets that were only held up as late. As lost ones, they would rule out the setting that the agents propose.
+	t = c.Adopt(t).WithHeldPackets(c.Timeouts.Token)
 	guests := map[string]int{}
 	for _, n := range t.Nodes {
 		guests[c.Name(n.ID)] = n.Guests

@@ -184,6 +184,8 @@ func (p *drillPlay) checkOneFate(s side) {
 		headline := p.views.show(r).headline
 
 		switch differs := (r.Standing.State == checker.NotSafe) != (first.Standing.State == checker.NotSafe); {
+		case r.Standing.Diagnosis == checker.DiagnosisImproving, first.Standing.Diagnosis == checker.DiagnosisImproving:
+			// That node keeps its earlier state for 5 s, counted from its own last sign of the fault.
 		case differs && slices.ContainsFunc(p.active, Failure.lossy): // Each node sees its own paths fall silent, at its own moments.
 			p.compared.Flickers++
 		case differs:
