@@ -46,9 +46,9 @@ and nodes are fenced. In the second, the administrator disarms HA in time, and t
 They are about the cluster "demo". An alert that is open when you stop the demo stays open there.`,
 		Example: `  quorumwatch demo
   quorumwatch demo --room                       # the tour, with three nodes in one room
-  quorumwatch demo --worsening                  # a line that gets worse
+  quorumwatch demo --worsening                  # a degrading link
   quorumwatch demo --night                      # what acting on an alert prevents
-  quorumwatch demo --send ntfy --config my.yaml # the messages go to your phone
+  quorumwatch demo --send ntfy --config my.yaml # send the notifications to your phone
   quorumwatch demo --node b1                    # the view of the site that is cut off
   quorumwatch demo --device                     # two sites and a QDevice
   quorumwatch demo --for 30s --plain            # lines instead of a screen, for half a minute`,
