@@ -27,7 +27,8 @@ func (l *ledger) aboutOpen(now time.Time, s Input) (all []due) {
 
 		name := l.nameOf(a, list)
 		if taken[name] {
-			// The outage, which is listed first, has taken over the alert of this incident.
+			// This incident has the same key as the cluster-wide outage that it is part of. The outage comes first in the list,
+			// and its notifications cover both.
 			continue
 		}
 		taken[name] = true

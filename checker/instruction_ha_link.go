@@ -25,7 +25,7 @@ func (in InstructionWords) onLastLink() (w Wording) {
 	case len(in.Down) > 0:
 		return in.withPort(w.then("immediately repair %s", in.deadLinks())).then("only then work on %s", bad)
 	case in.Target.Link != incident.AllLinks:
-		return w.then("immediately repair the other link").then("only then work on %s", bad)
+		return w.then("immediately repair the other link, so that Corosync can switch to it").then("only then work on %s", bad)
 	}
 
 	return in.withPort(w.then("immediately repair %s", bad))

@@ -43,7 +43,7 @@ func (s *State) track(e *Evidence, faults []fault, passed time.Duration) {
 	}
 
 	for k := range s.Open {
-		s.findPart(e, &s.Open[k], faults) // If a presumed switch is disproved, the text must name something else.
+		s.findPart(e, &s.Open[k], faults) // An incident may blame a switch that turns out to work. Then find the node or link to name.
 	}
 }
 
@@ -116,8 +116,8 @@ func (s *State) ensureIncidents(e *Evidence, f fault, confirmed []Path, all []fa
 		case piece == nil || !f.whole || !piece.partOf(f.place):
 			// No second incident has a part of this fault, so there is nothing to merge.
 		case f.kind == silent:
-			// A second incident has a part of the cut, because a peer reported that part late. A move to its own place makes i
-			// absorb that incident.
+			// A second incident has a part of the cut, because a peer reported that part late. move merges all incidents
+			// that overlap the target, so moving i to its own place merges the two.
 			s.move(e, i, i.Named)
 		case piece.isIntermittent():
 			// Packet loss first shows on some paths only, and as short gaps, which opened a second incident. That older

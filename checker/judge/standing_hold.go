@@ -100,9 +100,7 @@ func mayOutlast(shown, next incident.Instruction) bool {
 }
 
 // reconnecting are the general actions that make silent nodes or paths answer again.
-var reconnecting = []incident.Action{
-	incident.ActionRepair, incident.ActionStartOrRepair, incident.ActionBringBack, incident.ActionRepairDevice, incident.ActionRepairDevicePath,
-}
+var reconnecting = []incident.Action{incident.ActionRepair, incident.ActionStartOrRepair, incident.ActionBringBack}
 
 // generalActions ask to wait, or to look after the network or the load. They do no harm if they are a few seconds old or late.
 var generalActions = slices.Concat(reconnecting, []incident.Action{

@@ -28,6 +28,9 @@ type course struct {
 
 	fences   []int // Each has guests, which run two minutes later.
 	unjudged int   // until then
+
+	// Until these seconds, the ring has not settled, a watchdog or quorum is still in question, and the entry divides the cluster.
+	unsettled, near, divides int
 }
 
 // news plays a course, and returns each piece of news with its second.
@@ -68,7 +71,8 @@ func (c course) input(second int, toll *Impact) Input {
 			d.Threats = append(d.Threats, s.Threat)
 		}
 	}
-	d.Settled, d.FaultyLastLink = !d.Has(CutOff) && !d.Has(NoQuorum), d.Has(BadLink)
+	d.Settled, d.FaultyLastLink = !d.Has(CutOff) && !d.Has(NoQuorum) && second >= c.unsettled, d.Has(BadLink)
+	d.Near, in.Cause.Divides = second < c.near, second < c.divides
 
 	if d.Decided = c.decided[0] <= second && second < c.decided[1]; d.Decided {
 		toll.Result = Result{Fate: c.result, At: at(c.decided[0])}
@@ -127,7 +131,10 @@ func TestNews(t *testing.T) {
 		"a cut after the last link pages again": {
 			course{threats: []span{{lastLink, 10, 20}, {cutOff, 50, 52}}}, "10 last-link, 29 recovered, 50 danger, 55 recovered, 111 ended",
 		},
-		"no all-clear until the model of HA has answered": {course{threats: []span{{cutOff, 10, 12}}, unjudged: 30}, "10 danger, 30 recovered, 71 ended"},
+		"no all-clear until the ring has settled":               {course{threats: []span{{cutOff, 10, 12}}, unsettled: 30}, "10 danger, 33 recovered, 71 ended"},
+		"no all-clear while a watchdog is in question":          {course{threats: []span{{cutOff, 10, 12}}, near: 30}, "10 danger, 30 recovered, 71 ended"},
+		"no all-clear after a reboot while the partition lasts": {course{threats: []span{{cutOff, 10, 12}}, divides: 30}, "10 danger, 30 recovered, 71 ended"},
+		"no all-clear until the model of HA has answered":       {course{threats: []span{{cutOff, 10, 12}}, unjudged: 30}, "10 danger, 30 recovered, 71 ended"},
 		"a threat beside a node that stays away is another outage": {
 			course{threats: []span{{lost, 10, 900}, {own, 200, 220}}},
 			"10 danger, 200 danger, 223 recovered, 279 ended, 280 danger",

@@ -172,7 +172,7 @@ func (c *Cluster) timers(r *record) (out []candidate) {
 		if written.Consensus > 0 {
 			out = append(out, set("", "totem.consensus="))
 		}
-		coefficient := set("set token_coefficient to "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters",
+		coefficient := set("token_coefficient "+ms(proxmox.TokenCoefficient)+" ms, as in new Proxmox VE clusters",
 			"totem.token_coefficient="+ms(proxmox.TokenCoefficient))
 		if written.Coefficient() > proxmox.TokenCoefficient {
 			out = append(out, coefficient)

@@ -11,7 +11,7 @@ import (
 
 // proseKeys are the keys of texts for people, which may change. A single word under such a key is compared.
 var proseKeys = strings.Fields(`advice answer assumed cure detail error faults headline healthy leaves meaning missing next notes reason
-	reasons refused repair state steps text title unknown what where why worst_gap_where`)
+	reasons refused repair state step steps text title travel unknown what where why worst_gap_where`)
 
 // namingKeys tell the elements of a list apart, so that a further element does not move the others.
 var namingKeys = strings.Fields("key code subject topic name id change node peer at link")
