@@ -180,7 +180,7 @@ func flawOfWords(i *checker.Incident, fault simnet.Link) string {
 	switch {
 	case strings.Contains(text, " congested"), strings.Contains(i.Advice.String(), "saturates"):
 		return "there is no load"
-	case fault.Jitter == 0 && strings.Contains(text, "high jitter"):
+	case fault.Jitter == 0 && strings.Contains(text, "has high jitter"):
 		return "there is no jitter"
 	case fault.Down && strings.Contains(i.Advice.String(), "a load"):
 		return "no load explains a dead link"
@@ -195,7 +195,7 @@ var lossInWords = regexp.MustCompile(`loses ([\d.]+ %)`)
 // flawOfMap checks that the map has the loss of an incident's words.
 func flawOfMap(i *checker.Incident) string {
 	loss := lossInWords.FindStringSubmatch(i.Fault.Text.String())
-	if loss != nil && !strings.HasSuffix(view.Figure(i), loss[1]) {
+	if loss != nil && !strings.HasSuffix(view.Figure(i), " "+loss[1]+" packet loss") {
 		return "the map says that it " + view.Figure(i)
 	}
 	return ""
