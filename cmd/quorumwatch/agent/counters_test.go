@@ -60,7 +60,7 @@ func TestCounters(t *testing.T) {
 				finding := slices.ContainsFunc(r.Findings, func(f checker.Finding) bool {
 					return f.Key == "path-loss:"+p.Peer.Name+"/link0" && strings.HasSuffix(f.Title.String(), missing[key])
 				})
-				if finding && p.Reason == "loss"+missing[key] {
+				if finding && p.Reason == "packet loss"+missing[key] {
 					delete(missing, key)
 				}
 			}

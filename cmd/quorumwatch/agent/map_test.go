@@ -222,7 +222,7 @@ func TestMapOfDroppedPath(t *testing.T) {
 		present.Down = []whatif.Pairs{{Node: 1, Peers: []uint32{3}}}
 		standing.Present, report.Standing = &present, &standing
 
-		if got := faultsOnMap(view.NewMap(&report)); !regexp.MustCompile(`^link 0 at a1 loses \S+ % outbound$`).MatchString(got) {
+		if got := faultsOnMap(view.NewMap(&report)); !regexp.MustCompile(`^link 0 at a1 has \S+ % packet loss outbound$`).MatchString(got) {
 			t.Errorf("b1 shows %q", got)
 		}
 	})

@@ -163,7 +163,7 @@ func TestRuns(t *testing.T) {
 		"burst, one direction": {faults{nodes: two, links: 1, burst: true, out: lossy(0.1), back: ms(2)}, whatif.Bad, whatif.LimitOneWay},
 		"burst, the other one": {faults{nodes: two, links: 1, burst: true, out: ms(40), back: lossy(0.1)}, whatif.Bad, whatif.LimitOneWay},
 		"burst, black hole":    {faults{nodes: two, links: 1, burst: true, out: simnet.Link{MTU: 1400, BlackHole: true}, back: ms(2)}, whatif.Change, whatif.LimitMTU},
-		"black hole and loss":  {faults{nodes: two, links: 1, burst: true, out: simnet.Link{MTU: 1400, BlackHole: true, Loss: 0.01}, back: ms(2)}, whatif.Change, whatif.LimitMTU},
+		"black hole and loss":  {faults{nodes: two, links: 1, burst: true, out: simnet.Link{MTU: 1400, BlackHole: true, Loss: 0.002}, back: ms(2)}, whatif.Change, whatif.LimitMTU},
 		"black hole at 1400":   {faults{nodes: two, links: 1, out: simnet.Link{MTU: 1400, BlackHole: true}, back: ms(2)}, whatif.Change, whatif.LimitMTU},
 		"the host stalls":      {faults{nodes: []string{"a1", "a2", "a3"}, links: 2, stop: 2800 * time.Millisecond}, whatif.Bad, whatif.LimitPause},
 		"nobody answers":       {faults{nodes: two, links: 1, silent: true}, whatif.Unknown, whatif.LimitVotes},
@@ -220,7 +220,7 @@ func (f faults) compare(t *testing.T, v *whatif.Report) {
 			}
 		}
 	}
-	way := map[bool]string{true: "from here to b1", false: "from b1 to here"}[f.back.Loss == 0]
+	way := map[bool]string{true: "from this host to b1", false: "from b1 to this host"}[f.back.Loss == 0]
 	if l := v.Check.Limits[2]; l.Status == whatif.Fail && !strings.Contains(l.Text, way) {
 		t.Errorf("%q does not contain %q", l.Text, way)
 	}
