@@ -129,18 +129,18 @@ func (i *Incident) renew(now time.Time, passed time.Duration, c Condition) {
 // gradeCondition sets the severity to the worst that the condition had within the recovery period, or to OK if it was absent
 // throughout.
 func (i *Incident) gradeCondition(now time.Time) {
-	calm := policy.RecoveryPeriodAfter(i.Quiet.Duration())
+	recovery := policy.RecoveryPeriodAfter(i.Quiet.Duration())
 
 	severity := OK
 	switch {
-	case now.Sub(i.Paged) < calm:
+	case now.Sub(i.Paged) < recovery:
 		severity = Critical
-	case now.Sub(i.LastEvidence) < calm:
+	case now.Sub(i.LastEvidence) < recovery:
 		severity = Warning
 	}
 
 	if severity != i.Severity {
 		i.note(now, EventSeverity, severity.String())
 	}
-	i.Severity, i.Worst, i.RecoveryPeriod = severity, max(i.Worst, severity), format.Seconds(calm)
+	i.Severity, i.Worst, i.RecoveryPeriod = severity, max(i.Worst, severity), format.Seconds(recovery)
 }

@@ -133,7 +133,7 @@ const (
 	TokenCounts = 10 * time.Minute
 
 	// StatusHolds is how long a better state or another recommended action waits before the cluster status shows it.
-	// Measured: most states that did not last ended within 2 s.
+	// Chosen: longer than the changes near a threshold, and short beside a fencing countdown.
 	StatusHolds = 5 * time.Second
 
 	// Leeway is the factor by which a rate must fall below its limit. Measured: estimates for one link vary that much.
@@ -152,8 +152,8 @@ const (
 	// PageAfter is the delay of a page about an urgent rate. Chosen: a single burst has left the statistics by then.
 	PageAfter = 10 * time.Second
 
-	// HAVerdictWithin is how long a page about new packet loss on one of several links waits while HA is armed. Measured: the
-	// page about a link that is too unreliable for HA comes within 12 s, and replaces it.
+	// HAVerdictWithin is how long a page about new packet loss on one of several links waits while HA is armed. Chosen: at 25 %
+	// loss, the simulated page about a link that is too unreliable for HA came after 9 to 11 s, and replaces it.
 	HAVerdictWithin = 15 * time.Second
 
 	// LastSpareAfter is the delay of a warning about a dead or lossy link, if only one other works and HA is armed. Chosen: the next

@@ -146,7 +146,7 @@ func openProblem(r *checker.Report, open *checker.Incident) problem {
 
 	p := incidentProblem(&i)
 	p.Incident, p.Instruction, p.Advice = open, i.Instruction, i.Advice.String()
-	if i.Traits().Condition && r.At.After(i.LastEvidence) { // It is in its calm period.
+	if i.Traits().Condition && r.At.After(i.LastEvidence) { // The incident is in its recovery period.
 		p.Details = nil
 		if p.Fault != i.Fault.Past.String() {
 			p.Fault = "no longer true: " + p.Fault

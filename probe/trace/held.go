@@ -24,7 +24,13 @@ func (t *Trace) WithHeldPackets(longest time.Duration) *Trace {
 			if v.State != Lost || t.At(v.Len()) > longest {
 				continue
 			}
-			if next := s.At(v.Until).Delay; next >= NearlyLost && s.At(v.From-1).State == Arrived {
+
+			// Packets that are released together have ever shorter delays. In a queue that stays full the delay remains, and the
+			// packets before it were really dropped.
+			next, later := s.At(v.Until).Delay, s.At(v.Until+t.SlotOf(NearlyLost))
+			released := later.State == Arrived && later.Delay < next/2
+
+			if next >= NearlyLost && released && s.At(v.From-1).State == Arrived {
 				late = append(late, HeldUp(v, next, t.Slot)...)
 			}
 		}
