@@ -40,11 +40,13 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	impaired := s.Report.Alerts.Impaired
 	ownFailing := l.failing || slices.Contains(impaired, l.node)
 	ahead, aheadAndDue, trying := 0, 0, false
+	dueAcross := 0 // The nodes beyond a partition have one turn together, because all of them may have lost their way to the receiver.
 	for k := range s.Peers {
 		p := &s.Peers[k]
 		same := slices.IndexFunc(p.Receivers, func(r mesh.Receiver) bool { return r.ID == l.id })
-		lacksUpdate := len(m.to) > 0 && !slices.Contains(m.to, p.Node)
-		if same < 0 || !takesTurns(now, m, s.Report, p) || lacksUpdate {
+		across := isAcross(now, s.Report, p) && m.Incident.Result.Fate != outage.ResultForced // Only its own side reports a forced quorum.
+		lacksUpdate := len(m.to) > 0 && !slices.Contains(m.to, p.Node) && !across
+		if same < 0 || !(across || takesTurns(now, m, s.Report, p)) || lacksUpdate {
 			continue
 		}
 		failing := p.Receivers[same].Failing || slices.Contains(impaired, p.Node)
@@ -54,8 +56,16 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 			if m.Status == Resolved || p.HasOpen(m.Incident.Key) || (m.Outage != nil && p.HasPaged()) {
 				// The same notification is due on that peer. Waiting a turn for each peer that does not see the fault would only
 				// delay the alert.
-				aheadAndDue++
+				if across {
+					dueAcross = 1
+				} else {
+					aheadAndDue++
+				}
 			}
+		}
+		if across && m.urgent() && waited >= policy.StepIn {
+			// A call from beyond the partition may hang for long. A second page does less harm than a late one.
+			continue
 		}
 		for _, n := range p.Notices {
 			// If both nodes have claimed the notification, only the later one in the order gives way.
@@ -75,7 +85,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 		return false
 	case ahead == 0:
 		return true
-	case waited < time.Duration(max(aheadAndDue, 1))*policy.StepIn:
+	case waited < time.Duration(max(aheadAndDue+dueAcross, 1))*policy.StepIn:
 		// The agents ahead of this one still have time to send.
 		return false
 	case m.claimed.IsZero():
@@ -103,6 +113,11 @@ func takesTurns(now time.Time, m *due, r *checker.Report, p *checker.PeerView) b
 	heardLately := !p.Leaving && now.Sub(p.At) < mesh.CurrentFor
 
 	return present(now, r, p) || (heardLately && m.alert.Intermittent)
+}
+
+// isAcross reports whether Corosync's links do not reach a peer, but its agent is heard over the management network.
+func isAcross(now time.Time, r *checker.Report, p *checker.PeerView) bool {
+	return p.ByManagement && !p.Leaving && now.Sub(p.At) < mesh.CurrentFor && !present(now, r, p)
 }
 
 // present reports whether a peer's agent runs and can be reached.

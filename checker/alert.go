@@ -26,6 +26,9 @@ type Alerts struct {
 	// Side has the nodes on this side while the cluster is split.
 	Side []NodeRef
 
+	// SidesTakeTurns says that this agent hears every running node of the other sides, so that only one side notifies.
+	SidesTakeTurns bool
+
 	// Impaired are the nodes that should leave the sending to others.
 	Impaired []uint32
 }

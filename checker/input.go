@@ -59,6 +59,11 @@ type Input struct {
 	// Management has the paths to the management addresses of nodes that are silent on all links, by node.
 	Management map[uint32]tcpprobe.Path
 
+	// ManagementPeers has the nodes to which this agent sends its bulletins over the management network, by node.
+	// ManagementFirewall has the rules that let those bulletins pass.
+	ManagementPeers    map[uint32]ManagementPeer
+	ManagementFirewall Firewall
+
 	// Ceph is what the cluster's own Ceph says about its pools. It is nil if that was not asked.
 	Ceph *proxmox.CephData
 
@@ -97,6 +102,15 @@ type Observation struct {
 type PeerView struct {
 	mesh.PeerStatus
 	At time.Time
+
+	// ByManagement says that it has come over the management network, because Corosync's links have delivered no recent one.
+	ByManagement bool
+}
+
+// ManagementPeer describes the exchange of bulletins with one node over the management network.
+type ManagementPeer struct {
+	Since time.Time // when this agent began to send its own
+	Heard time.Time // when the newest one of that node arrived; zero: none has
 }
 
 // HostPauses describes stalls of this host, measured by how late the agent's timers fire.

@@ -66,6 +66,9 @@ func (in InstructionWords) onPaths() Wording {
 	paths := PathsText(in.Target)
 	switch in.Action {
 	case incident.ActionRepair:
+		if len(in.Switch) > 0 {
+			return step("check the switch of %s", format.Links(in.Switch))
+		}
 		if in.MayBeSwitch {
 			return step("repair %s", paths).help("If the other nodes report the same, check the switch")
 		}
@@ -113,9 +116,12 @@ func (in InstructionWords) startOrRepair() Wording {
 	return step("check the console of %s, and start it if it is off", Names(paths.Nodes)).then("if it is on, repair %s", paths)
 }
 
-// running says why no step is about the power of some silent nodes, or returns "".
+// running says what the management network shows about the power of some silent nodes, or returns "".
 func (in InstructionWords) running() string {
-	if len(in.Running) == 0 {
+	if silent := in.SilentOnManagement; len(silent) > 0 {
+		return ListNodes(silent) + " stopped answering on the management network at the same moment, which suggests a power failure or a crash"
+	}
+	if len(in.Running) == 0 || len(in.Switch) > 0 {
 		return ""
 	}
 
@@ -150,6 +156,9 @@ func (in InstructionWords) orFenced(w Wording) Wording {
 		deadline = "within " + in.timeLeft() + ", or " + nodes + " will be fenced (hard reboot)"
 	}
 
+	if len(in.Switch) > 0 {
+		deadline = "and restore the connection " + deadline
+	}
 	if in.Action == incident.ActionRepair || in.Action == incident.ActionStartOrRepair { // These end with the repair.
 		w.last().Text += " " + deadline
 		return w
@@ -351,6 +360,9 @@ func (in InstructionWords) onDevice() Wording {
 func (in InstructionWords) caution() string {
 	switch in.Avoid {
 	case incident.AvoidForcedQuorum:
+		if len(in.Switch) > 0 {
+			return "Do not run `pvecm expected`: all nodes are running, and could start the same guests twice"
+		}
 		return "Do not run `pvecm expected`: your guests may be running on the other side"
 	case incident.AvoidStopOnThisSide:
 		return "Do not stop " + anyOf(in.Needed)

@@ -26,8 +26,7 @@ type FirewallRules struct {
 func (t PortTable) Firewall(configured uint16, addresses []Address) FirewallRules {
 	_, trace := t.Trace(configured)
 
-	// One rule has one list of ports, and addresses of one family.
-	groups := map[string][]string{}
+	groups := ruleGroups{}
 	for _, from := range addresses {
 		ports := []int{int(trace)}
 		for _, to := range addresses {
@@ -35,15 +34,31 @@ func (t PortTable) Firewall(configured uint16, addresses []Address) FirewallRule
 				ports = append(ports, int(t.Between(from.Addr, to.Addr, configured)))
 			}
 		}
-
-		addr := plain(from.Addr)
-		key := family(addr) + portList(ports)
-		if !slices.Contains(groups[key], addr.String()) {
-			groups[key] = append(groups[key], addr.String())
-		}
+		groups.add(from.Addr, ports...)
 	}
+	return groups.rules()
+}
 
-	var rules FirewallRules
+// ManagementFirewall returns the rules for bulletins between some management addresses.
+func (t PortTable) ManagementFirewall(configured uint16, addresses []netip.Addr) FirewallRules {
+	groups := ruleGroups{}
+	for _, addr := range addresses {
+		groups.add(addr, int(t.Management(configured)))
+	}
+	return groups.rules()
+}
+
+// ruleGroups has the addresses that can share a rule. One rule has one list of ports, and addresses of one family.
+type ruleGroups map[string][]string
+
+func (groups ruleGroups) add(addr netip.Addr, ports ...int) {
+	addr = plain(addr)
+	if key := family(addr) + portList(ports); !slices.Contains(groups[key], addr.String()) {
+		groups[key] = append(groups[key], addr.String())
+	}
+}
+
+func (groups ruleGroups) rules() (rules FirewallRules) {
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		ports := key[1:]
 		for _, list := range addressLists(groups[key]) {

@@ -133,6 +133,13 @@ func (t PortTable) Spare(port uint16) uint16 {
 	return port
 }
 
+// Management returns the port on which the agents exchange bulletins over the management network. It is not that of the
+// probes, so that `reflect` and a new Corosync link can use the management address.
+func (t PortTable) Management(configured uint16) uint16 {
+	traceFrom, _ := t.Trace(configured)
+	return t.Spare(traceFrom - 1)
+}
+
 // Trace returns the ports of a traceroute. They lie just below that of probes, where no agent listens, because a firewall
 // that lets probes pass usually opens 5405 to 5412.
 func (t PortTable) Trace(configured uint16) (from, to uint16) {

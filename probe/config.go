@@ -41,6 +41,10 @@ type Config struct {
 	// Prober sleeps while it expects no request. It notices a downtime as soon as without Doze.
 	Doze bool
 
+	// OnlyBulletins says that the paths exist to carry bulletins, and that nobody needs precise measurements of them. The
+	// Prober then reads its sockets only ten times a second, and never searches for the largest packet.
+	OnlyBulletins bool
+
 	// LostAfter is stats.Config.LostAfter of all paths.
 	LostAfter time.Duration
 

@@ -46,6 +46,9 @@ func (p *Prober) setPlan(now time.Time) {
 
 	var plan []*shot
 	p.pollInterval = maxPollInterval
+	if p.cfg.OnlyBulletins {
+		p.pollInterval = idleWait
+	}
 	for _, s := range shots {
 		x := &shot{Shot: s, path: p.paths[s.Path]}
 		x.socket = x.path.socket.Load()

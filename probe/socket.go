@@ -255,7 +255,7 @@ func (s *socket) sendProbes(due []*shot, now time.Time) {
 		m := &s.out[i]
 		b, seq := s.p.request(m.Buf, x, wall)
 		m.Buf, m.N, m.Addr, m.Key = b, len(b), x.path.remote, seq
-		if x.Full && x.path.startSearch(now, s.p.known(now)) {
+		if x.Full && !s.p.cfg.OnlyBulletins && x.path.startSearch(now, s.p.known(now)) {
 			s.p.searches = append(s.p.searches, x.path)
 		}
 		x.path.depart(x.Full, seq, now)

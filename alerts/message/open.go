@@ -295,7 +295,7 @@ func (d *draft) sign(when string) {
 	switch name := d.Report.Node.Name; {
 	case name == "":
 		d.say("%s", when)
-	case len(d.Side) > 0:
+	case len(d.Side) > 0 && !d.Report.Alerts.SidesTakeTurns:
 		d.say("%s Seen by %s; the other side may also notify you", when, name)
 	default:
 		d.say("%s Seen by %s", when, name)

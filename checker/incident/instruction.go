@@ -33,6 +33,12 @@ type Instruction struct {
 	// MayBeSwitch says that this node has lost all others at once, as each node does when a switch fails.
 	MayBeSwitch bool `json:"may_be_switch,omitempty"`
 
+	// Switch has the links whose switch is to be checked, because all nodes are running and none reaches another one.
+	Switch []int `json:"switch,omitempty"`
+
+	// SilentOnManagement are the nodes of ActionStartOrRepair that have fallen silent on the management network at the same moment.
+	SilentOnManagement []model.NodeRef `json:"silent_on_management,omitempty"`
+
 	// Fenced says that the nodes of ActionStartOrRepair have been fenced, so that they boot by themselves unless they are off.
 	Fenced bool `json:"fenced,omitempty"`
 

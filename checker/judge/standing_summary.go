@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -123,6 +124,13 @@ func warningClauses(f *facts.Facts) []format.Text {
 		return []format.Text{contact, stoppedClause(f, here)}
 	case own.Quorate:
 		fate.Who, fate.Verb, fate.In = facts.SubjectAfter(here, f, far), checker.KeepsQuorum, nil
+	case len(o.Keeps)+len(o.Undecided) == 0 && len(o.Partitions) > 2 && facts.HearsOtherSides(f):
+		// Each agent knows what the others see, so all of them describe the whole cluster in the same words.
+		fate.Who, fate.Hedge = everyOne(f, o.Loses), checker.Probably
+		contact = format.TextOf("they are still running, but have lost contact with each other")
+		if len(o.Partitions) < len(o.Loses) {
+			contact = format.Textf("they are still running, but have split into %d groups", len(o.Partitions))
+		}
 	case len(o.Keeps)+len(o.Undecided) == 0:
 		fate.Who, fate.Hedge = checker.Subject{Name: "both sides", Plural: true}, checker.Probably
 	}
@@ -136,9 +144,12 @@ func settledClauses(f *facts.Facts) []format.Text {
 	here, far := facts.GroupOf(f, o.Partitions[0].Nodes), farPartitions(o)
 
 	var clauses []format.Text
-	if o.Partitions[0].Quorate {
+	switch {
+	case o.Partitions[0].Quorate:
 		clauses = []format.Text{lostSideClause(f, far), runsClause(f, here, facts.GroupOf(f, nodesOf(far, anyPartition)))}
-	} else {
+	case len(o.Loses) == len(f.Nodes) && len(nodesOf(o.Partitions, isObserved)) == len(f.Nodes):
+		return noQuorumClauses(f)
+	default:
 		clauses = []format.Text{stoppedClause(f, here), otherSideClause(f, here, far)}
 	}
 
@@ -150,6 +161,25 @@ func settledClauses(f *facts.Facts) []format.Text {
 	}
 
 	return slices.DeleteFunc(clauses, format.Text.IsZero)
+}
+
+// noQuorumClauses says that every node has reported the loss of its quorum, and when the armed ones will be fenced.
+func noQuorumClauses(f *facts.Facts) []format.Text {
+	clauses, all := []format.Text{format.TextOf("no node has quorum")}, facts.AllNodes(f)
+	if armed, in := facts.CountdownsAmong(f, all); len(armed) > 0 {
+		clauses = append(clauses, checker.Fence(everyOne(f, armed), in, hasDeadline(f, all)).Text())
+	}
+
+	return clauses
+}
+
+// everyOne names some nodes, or counts them if they are the whole cluster.
+func everyOne(f *facts.Facts, nodes []checker.NodeRef) checker.Subject {
+	if len(nodes) < len(f.Nodes) || len(nodes) < 3 {
+		return checker.SubjectOf(nodes)
+	}
+
+	return checker.Subject{Name: fmt.Sprintf("all %d nodes", len(nodes)), Plural: true}
 }
 
 // runsClause says that this side has quorum, after a clause that names the nodes that it has lost. If none does, lost is empty.
@@ -218,6 +248,10 @@ func lostSideClause(f *facts.Facts, far []checker.Partition) format.Text {
 		return format.Textf("%s %s down, or cut off with a quorum of %s own", rivals, rivals.Verb("is", "are"), rivals.Verb("its", "their"))
 	}
 
+	if seen, rest := seenWithoutQuorum(f, far); len(seen.Nodes) > 0 {
+		return withSilent(f, format.Textf("%s and %s no quorum", describe.Silence(f, seen), seen.Verb("has", "have")), rest)
+	}
+
 	return describe.Absence(f, lost)
 }
 
@@ -267,5 +301,25 @@ func otherSideClause(f *facts.Facts, here checker.NodeGroup, far []checker.Parti
 		return checker.Statement{Who: facts.SubjectAfter(undecided, f, here), Verb: checker.KeepsRunning, Hedge: checker.Possibly}.Text()
 	}
 
+	if seen, rest := seenWithoutQuorum(f, far); len(seen.Nodes) > 0 && len(rest.Nodes) > 0 {
+		return withSilent(f, format.Textf("%s either", checker.Statement{Who: seen.Subject(), Verb: checker.LosesQuorum}), rest)
+	}
+
 	return format.Textf("%s either", checker.Statement{Who: facts.SubjectAfter(others, f, here), Verb: checker.LosesQuorum, Hedge: hedge})
+}
+
+// seenWithoutQuorum returns the far nodes that have said over the management network that they have no quorum, and the other ones.
+func seenWithoutQuorum(f *facts.Facts, far []checker.Partition) (seen, rest checker.NodeGroup) {
+	isSeen := func(p checker.Partition) bool { return isObserved(p) && !p.Quorate && describe.AllRun(f, p.Nodes) }
+
+	return facts.GroupOf(f, nodesOf(far, isSeen)), facts.GroupOf(f, nodesOf(far, func(p checker.Partition) bool { return !isSeen(p) }))
+}
+
+// withSilent adds to a clause what is known of further unreachable nodes, if there are any.
+func withSilent(f *facts.Facts, clause format.Text, silent checker.NodeGroup) format.Text {
+	if len(silent.Nodes) == 0 {
+		return clause
+	}
+
+	return format.Textf("%s, and %s", clause, describe.Absence(f, silent))
 }

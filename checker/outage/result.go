@@ -26,6 +26,9 @@ type Result struct {
 	Stopped    []model.NodeRef `json:"stopped,omitempty"`
 	StoppedFor format.Seconds  `json:"stopped_for,omitempty"`
 
+	// Running are the unreachable nodes that still answered on the management network, so that a power failure is ruled out.
+	Running []model.NodeRef `json:"running,omitempty"`
+
 	// Unobserved is for how long the running agent could not tell who had quorum. StoppedFor and ForcedFor lack that time.
 	Unobserved format.Seconds `json:"unobserved,omitempty"`
 

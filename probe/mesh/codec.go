@@ -29,6 +29,7 @@ const (
 	flagHangs
 	flagRelieved
 	flagNeedsRestart
+	flagUsesManagement
 )
 
 // Layout of a path's first byte: 3 bits of link, 2 of state, 1 of knet, 2 of deliveries.
@@ -170,7 +171,7 @@ func (c *chooser) turn(paths []Path, sequence uint32) {
 }
 
 func appendHeader(buf []byte, v PeerStatus) []byte {
-	buf = append(buf, version, flags(v.Leaving, v.Corosync, v.Quorate, false, v.Hangs, v.Relieved, v.NeedsRestart)) // EncodeMax sets flagPartial.
+	buf = append(buf, version, flags(v.Leaving, v.Corosync, v.Quorate, false, v.Hangs, v.Relieved, v.NeedsRestart, v.UsesManagement)) // EncodeMax sets flagPartial.
 	for _, x := range [...]uint64{
 		uint64(v.Node), uint64(v.Sequence), count(v.Interval, time.Microsecond), uint64(v.RingRep), v.RingSeq,
 		uint64(max(v.Members, 0)), count(v.Token, time.Millisecond), v.ConfigVersion, count(v.Pause, time.Millisecond),

@@ -32,8 +32,9 @@ func decode(data []byte) (PeerStatus, error) {
 	v := PeerStatus{
 		Leaving: flags&flagLeaving != 0, Corosync: flags&flagCorosync != 0,
 		Quorate: flags&flagQuorate != 0, Partial: flags&flagPartial != 0, Hangs: flags&flagHangs != 0,
-		Relieved:     flags&flagRelieved != 0,
-		NeedsRestart: flags&flagNeedsRestart != 0,
+		Relieved:       flags&flagRelieved != 0,
+		NeedsRestart:   flags&flagNeedsRestart != 0,
+		UsesManagement: flags&flagUsesManagement != 0,
 	}
 	v.Node, v.Sequence = uint32(d.uvarint(math.MaxUint32)), uint32(d.uvarint(math.MaxUint32))
 	v.Interval = d.duration(time.Microsecond)

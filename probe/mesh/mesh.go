@@ -88,6 +88,9 @@ type PeerStatus struct {
 
 	// NeedsRestart says that its Corosync lacks the netmtu of corosync.conf, which no reload applies.
 	NeedsRestart bool
+
+	// UsesManagement says that the author also sends its bulletins over the management network.
+	UsesManagement bool
 }
 
 // DeliveryWindow describes the slots whose deliveries a PeerStatus contains.

@@ -108,6 +108,10 @@ func avoidableResets(f *facts.Facts, i *checker.Incident, open incident.Open) (n
 	if Divides(f, i) {
 		threatened, _ = facts.CountdownsAmong(f, f.Split.Partitions[0].Nodes)
 	}
+	if Divides(f, i) && len(f.Split.Loses) == len(f.Nodes) && facts.HearsOtherSides(f) {
+		// No side has quorum, and one agent notifies for all of them.
+		threatened, _ = facts.CountdownsAmong(f, facts.AllNodes(f))
+	}
 	if len(threatened) == 0 {
 		for _, r := range open.ResetsOf(i) {
 			if r.Running() {

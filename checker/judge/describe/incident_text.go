@@ -224,6 +224,9 @@ func silenceFault(f *facts.Facts, i *checker.Incident, where incident.Target) (f
 	if lost != nil && (len(a.Nodes) < len(b.Nodes) || AllRun(f, lost)) {
 		fault.Text = Absence(f, a)
 		fault.Past = format.Textf("%s %s down or cut off", a, a.Verb("was", "were"))
+		if !slices.ContainsFunc(lost, func(n checker.NodeRef) bool { return !slices.Contains(i.Result.Running, n) }) {
+			fault.Past = format.Textf("%s %s cut off", a, a.Verb("was running, but was", "were running, but were"))
+		}
 	} else {
 		fault = faultOf(where, "%s lost contact with %s", "%s had no contact with %s", a, b)
 		fault.Text = format.Textf("%s%s", fault.Text, WhichRuns(f, b))

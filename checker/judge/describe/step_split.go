@@ -70,7 +70,23 @@ func (desc Describer) splitAction(i *checker.Incident, paths incident.Target) (i
 	_, in.MayBeOff = byRunning(f, mayBeOff)
 	in.MayBeSwitch = in.Action == incident.ActionRepair && len(paths.Nodes) == 1 && slices.ContainsFunc(f.Split.Partitions, isUnheard)
 
+	if in.Action == incident.ActionRepair && switchHasFailed(f, paths) {
+		in.Switch = slices.DeleteFunc(f.LinkNumbers(), func(link int) bool { return paths.Link != incident.AllLinks && link != paths.Link })
+	}
+	if in.Action == incident.ActionStartOrRepair && !in.Fenced {
+		in.SilentOnManagement = slices.DeleteFunc(slices.Clone(lost.Nodes), func(n checker.NodeRef) bool { return !facts.SilentOnManagement(f, n.ID) })
+	}
+
 	return in
+}
+
+// switchHasFailed reports whether all nodes of a cluster in one site are running, and each has said that it reaches no other one.
+// Between several sites, the fault may as well be the provider's.
+func switchHasFailed(f *facts.Facts, paths incident.Target) bool {
+	elsewhere := func(p *facts.Peer) bool { return p.Node.Site != f.Local.Site }
+	allAlone := len(f.Split.Partitions) == len(f.Nodes)
+
+	return paths.Kind == incident.TargetCluster && allAlone && facts.HearsOtherSides(f) && !slices.ContainsFunc(f.Peers, elsewhere)
 }
 
 // isUnheard reports whether the quorum of other nodes is unknown because this node reaches none of them.

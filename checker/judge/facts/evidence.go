@@ -20,7 +20,7 @@ func Evidence(f *Facts, open incident.Open) incident.Evidence {
 		Links:   len(f.In.Cluster.Links),
 		Quorate: f.Daemon.Quorate(),
 
-		LinkNumbers: f.linkNumbers(),
+		LinkNumbers: f.LinkNumbers(),
 		GapPasses:   f.CutAfter,
 		Reformed:    f.Ring.Repeats[0].Equal(f.Now),
 		BadLine:     f.Unrest.Line,
@@ -59,7 +59,8 @@ func Evidence(f *Facts, open incident.Open) incident.Evidence {
 	return e
 }
 
-func (f *Facts) linkNumbers() (numbers []int) {
+// LinkNumbers returns the numbers of the configured links.
+func (f *Facts) LinkNumbers() (numbers []int) {
 	for _, link := range f.In.Cluster.Links {
 		numbers = append(numbers, link.Number)
 	}

@@ -96,7 +96,7 @@ func (l *LastSeen) update(f *Facts, i *checker.Incident, tooBad []incident.Path)
 		l.TooBad = nil
 	}
 
-	l.Paths = i.BadPaths(f.linkNumbers())
+	l.Paths = i.BadPaths(f.LinkNumbers())
 	l.Kind, l.Level, l.Loss = i.Verdict.Kind, min(i.Verdict.ActiveLevel, policy.Costly), i.Figure.Loss.Ratio()
 }
 

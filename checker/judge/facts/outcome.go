@@ -348,7 +348,7 @@ func farPartition(f *Facts, d Division, s Side, near []checker.Partition) checke
 		}
 		p.Quorate = v.Quorate
 		p.Basis = checker.BasisObserved
-	} else if hearsNobody(f, d) && len(s.Nodes) > 1 && p.Quorate {
+	} else if hearsNobody(f, d) && len(s.Nodes) > 1 && p.Quorate && !seenTogether(f, s.Nodes) {
 		// A dead switch looks the same from here as a fault of this node's own cable, and then no node has quorum.
 		p.Basis, p.Quorate = checker.BasisUnknown, false
 		p.Reason = "this node reaches no other node, so it cannot tell whether they still reach each other"
@@ -365,7 +365,7 @@ func hearsNobody(f *Facts, d Division) bool {
 }
 
 // speaksFor returns a bulletin that shows the quorum of a far side, or nil. The bulletin must be recent, and from a ring of exactly
-// the nodes of that side. Such a bulletin can arrive if only one direction or only some pairs are cut.
+// the nodes of that side. Such a bulletin arrives over the management network, or if only one direction or only some pairs are cut.
 func speaksFor(f *Facts, s Side, h votequorum.History) *checker.PeerView {
 	var views []*checker.PeerView
 	for _, v := range f.Views {

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -44,11 +45,18 @@ type sideState struct {
 
 	// differ is since when the members of the settled ring seem to have different results, or zero.
 	differ time.Time
+
+	// others says for each node beyond the partition whether it had quorum, when the management network last showed that.
+	others map[uint32]bool
+
+	// AwaitsOthers says that the ring has settled, and that its result waits a moment for that of the other side.
+	AwaitsOthers bool `json:"-"`
 }
 
 // readOwnSide returns the result of this side. It stays as it is while the ring changes.
 func readOwnSide(f *Facts, prev sideState) sideState {
 	result, side := settledResult(f)
+	prev.AwaitsOthers = false
 
 	// A ring that keeps re-forming has a new result every few seconds. Keep "unsettled" until it is stable.
 	unstable := prev.Result == outage.ResultUnsettled && result != outage.ResultForced &&
@@ -63,10 +71,12 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 		return prev
 	}
 
-	// The members may all have lost or kept the vote in the same moment, and their bulletins have yet to arrive.
-	if !membersDiffer(f) {
+	// The members may all have lost or kept the vote in the same moment, and their bulletins have yet to arrive. So may those
+	// of the other side, with which one notification can state the result of both.
+	if !membersDiffer(f) && !awaitsOtherSide(f) {
 		prev.differ = time.Time{}
 	} else if prev.differ = cmp.Or(prev.differ, f.Now); f.Within(prev.differ, reportedWithin) {
+		prev.AwaitsOthers = awaitsOtherSide(f)
 		return prev
 	}
 
@@ -76,7 +86,12 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 	// Nodes that return without changing the result need no notification: the last one is still true.
 	left := func(node uint32) bool { return !slices.Contains(side, node) }
 	cleared := prev.mixed && f.Split != nil && cleanCut(f)
-	if prev.Result != "" && (result != prev.Result || slices.ContainsFunc(prev.Side, left) || cleared) {
+
+	// One agent notifies for all sides that hear each other, so a new result of another side is a change here too.
+	next.others = quorumOfOthers(f, prev.others)
+	othersChanged := len(next.others) > 0 && !maps.Equal(next.others, prev.others)
+
+	if prev.Result != "" && (result != prev.Result || slices.ContainsFunc(prev.Side, left) || cleared || othersChanged) {
 		next.ChangedAt, next.ChangedFor = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
 		if membersDiffer(f) {
 			// Each node notices the loss of the QDevice at its own heartbeat. The first must not wait for the others to notify.
@@ -87,6 +102,25 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 	next.mixed = next.mixed && f.Split != nil
 
 	return next
+}
+
+// quorumOfOthers adds what the management network shows of the other sides to what it has shown earlier in this partition.
+func quorumOfOthers(f *Facts, earlier map[uint32]bool) map[uint32]bool {
+	if f.Split == nil {
+		return nil
+	}
+
+	all := map[uint32]bool{}
+	maps.Copy(all, earlier)
+	for _, p := range f.Split.Partitions {
+		for _, n := range p.Nodes {
+			if p.Apart && p.Basis == checker.BasisObserved && HeardAcross(f, f.Peer(n.ID)) {
+				all[n.ID] = p.Quorate
+			}
+		}
+	}
+
+	return all
 }
 
 // settledResult returns the present result and the nodes that share it. The result is empty until the ring has settled.

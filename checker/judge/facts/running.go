@@ -1,9 +1,13 @@
 package facts
 
 import (
+	"slices"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/instants"
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
+	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 const (
@@ -13,6 +17,9 @@ const (
 
 	// answerLasts is how long an answer shows that a node runs. Its probes notice a reset sooner, unless they are stuck.
 	answerLasts = 5 * time.Second
+
+	// acrossLasts is how long a bulletin from the management network shows that its node runs. It allows for two lost ones.
+	acrossLasts = 2 * time.Second
 )
 
 // Unheard returns the peers of which the last Step could not tell whether they are off or cut off.
@@ -34,5 +41,59 @@ func RunsCutOff(f *Facts, node uint32) bool {
 		return false
 	}
 
-	return path.State == tcpprobe.Open && path.Answered.After(p.Since) && f.Within(path.Answered, answerLasts)
+	// The last answers of a node that has just been fenced are still recent.
+	since := p.Since
+	for k := range f.Resets {
+		if r := &f.Resets[k]; r.Node == node && r.Fenced() {
+			since = instants.Later(since, r.At.Add(proxmox.LRMRound))
+		}
+	}
+	knocked := path.State == tcpprobe.Open && path.Answered.After(since) && f.Within(path.Answered, answerLasts)
+
+	return knocked || (HeardAcross(f, p) && p.View.At.After(since))
+}
+
+// HeardAcross reports whether the present bulletin of a peer has come over the management network. A bulletin that was on its
+// way when the peer fell silent does not count. The peer may be nil.
+func HeardAcross(f *Facts, p *Peer) bool {
+	if p == nil || p.View == nil {
+		return false
+	}
+
+	return p.View.ByManagement && f.Ago(p.View.At) <= acrossLasts && p.View.At.Sub(p.Since) >= BulletinLag/2
+}
+
+// SilentOnManagement reports whether a peer fell silent on the management network at the same moment as on Corosync's links.
+func SilentOnManagement(f *Facts, node uint32) bool {
+	p, heard := f.Peer(node), f.In.ManagementPeers[node].Heard
+
+	return p != nil && p.Out && heard.Sub(p.Since).Abs() <= BulletinLag && f.Ago(heard) > acrossLasts && !RunsCutOff(f, node)
+}
+
+// seenTogether reports whether the nodes of a far side have each said, since this node lost them, that they reach the others.
+func seenTogether(f *Facts, nodes []uint32) bool {
+	return !slices.ContainsFunc(nodes, func(node uint32) bool {
+		p := f.Peer(node)
+		lacks := func(other uint32) bool { return other != node && !answers(p.View, other) }
+
+		return !HeardAcross(f, p) || p.View.At.Sub(p.Since) < lag(p.View) || slices.ContainsFunc(nodes, lacks)
+	})
+}
+
+// awaitsOtherSide reports whether the quorum of a far side is only predicted, although its bulletins arrive and are about to show it.
+func awaitsOtherSide(f *Facts) bool {
+	heard := func(n checker.NodeRef) bool { return HeardAcross(f, f.Peer(n.ID)) }
+
+	return f.Split != nil && slices.ContainsFunc(f.Split.Partitions, func(p checker.Partition) bool {
+		return p.Apart && p.Basis != checker.BasisObserved && slices.ContainsFunc(p.Nodes, heard)
+	})
+}
+
+// HearsOtherSides reports whether the cluster is partitioned, and the bulletins of all nodes on the other sides arrive over the
+// management network.
+func HearsOtherSides(f *Facts) bool {
+	unheard := func(n checker.NodeRef) bool { return !HeardAcross(f, f.Peer(n.ID)) }
+	lacksOne := func(p checker.Partition) bool { return slices.ContainsFunc(p.Nodes, unheard) }
+
+	return f.Split != nil && len(f.Split.Partitions) > 1 && !slices.ContainsFunc(f.Split.Partitions[1:], lacksOne)
 }

@@ -43,11 +43,44 @@ func ruleFirewall(f *facts.Facts) []checker.Finding {
 			blocked, len(f.Paths))
 	}
 
+	return []checker.Finding{withRules(found, f.In.Firewall.File, needed)}
+}
+
+// withRules adds the firewall rules that end a finding, if they are known.
+func withRules(found checker.Finding, file string, needed []string) checker.Finding {
 	if len(needed) > 0 {
-		found.Advice = "on Proxmox VE, add to [RULES] in " + f.In.Firewall.File + ": `" + strings.Join(needed, "` and `") + "`"
+		found.Advice = "on Proxmox VE, add to [RULES] in " + file + ": `" + strings.Join(needed, "` and `") + "`"
 		found.Evidence["rules"] = strings.Join(needed, "; ")
 	}
-	return []checker.Finding{found}
+	return found
+}
+
+// ruleManagementFirewall reports the nodes whose bulletins do not arrive over the management network, although those from
+// Corosync's links say that they are sent. The finding has no cause, so it opens no incident.
+func ruleManagementFirewall(f *facts.Facts) []checker.Finding {
+	const blockedAfter = 30 * time.Second
+
+	blocked := facts.PeersWith(f, func(f *facts.Facts, p *facts.Peer) bool {
+		peer, sendsThere := f.In.ManagementPeers[p.Node.ID]
+		began := slices.MaxFunc([]time.Time{peer.Since, peer.Heard, p.State.AgentRestarted, p.Recovered()}, time.Time.Compare)
+
+		return sendsThere && f.Current(p.View) && p.View.UsesManagement && f.Ago(began) >= blockedAfter
+	})
+	if len(blocked) == 0 {
+		return nil
+	}
+
+	found := checker.Finding{
+		Code:     checker.CodeFirewall,
+		Severity: checker.Info,
+		Subject:  "management network",
+		Title: format.Textf("the status of %s does not arrive over the management network, probably because of a firewall: "+
+			"in a network partition, each side would alert separately and could not observe the other", checker.ListNodes(blocked)),
+		Evidence: format.Values{"paths": len(blocked)},
+	}
+	rules := f.In.ManagementFirewall
+
+	return []checker.Finding{withRules(found, rules.File, slices.Concat(rules.In, rules.Out))}
 }
 
 // knetWithin is the time after the start of an agent in which it learns the state of knet's links.

@@ -20,7 +20,7 @@ type Rule func(*facts.Facts) []checker.Finding
 
 var All = []Rule{
 	// The agent and its configuration.
-	ruleConfig, ruleKey, ruleProbing, ruleReceivers, ruleUndelivered, ruleSelf, ruleFirewall,
+	ruleConfig, ruleKey, ruleProbing, ruleReceivers, ruleUndelivered, ruleSelf, ruleFirewall, ruleManagementFirewall,
 
 	// Hosts and paths.
 	ruleHost, ruleLocalLink, ruleGap, ruleCut, ruleAgent, ruleLoss, ruleFlows, ruleDelay, ruleUnusual, ruleMTU,

@@ -36,6 +36,7 @@ func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, p
 	if dividing != nil {
 		counting = entryOf(dividing)
 		updateResult(f, counting, open, passed)
+		noteRunning(f, &counting.Result)
 	}
 	if counting.Alarm.Lasts() && quorumIsUncounted(f, dividing != nil) {
 		counting.Result.Unobserved += checker.Seconds(passed)
@@ -44,6 +45,18 @@ func storeResults(f *facts.Facts, open incident.Open, entry *checker.Incident, p
 	// A forced quorum has an incident of its own, and nodes that boot one after the other need no message.
 	if i := describe.DepartureIncident(f, open); i != nil && !facts.ForcedQuorum(f) && len(facts.PeersWith(f, facts.NeverSeen)) == 0 {
 		noteSideResult(f, entryOf(i), open)
+	}
+}
+
+// noteRunning records the nodes that are known to have kept running when the partition began. A later answer may come from a node
+// that had lost power, and has booted again.
+func noteRunning(f *facts.Facts, r *outage.Result) {
+	const shortestBoot = 15 * time.Second
+
+	for _, p := range f.Peers {
+		if n := f.Ref(p.Node.ID); f.Within(p.Since, shortestBoot) && facts.RunsCutOff(f, n.ID) && !slices.Contains(r.Running, n) {
+			r.Running = append(slices.Clip(r.Running), n)
+		}
 	}
 }
 
@@ -85,7 +98,7 @@ func updateResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, 
 	if result == "" {
 		return
 	}
-	if result == f.OwnSide.Result {
+	if result == f.OwnSide.Result && !f.OwnSide.AwaitsOthers {
 		noteSideResult(f, i, open)
 	}
 

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -122,7 +123,8 @@ func newAgent(c Config, o *outer) *Agent {
 		planner: a.planner, addresses: addresses, probes: a.probes, role: role, silences: a.silences,
 		notifier: a.notifier, storage: storage, livenessChecker: a.livenessChecker, daemon: noCorosync{}, pve: latestOf(c.Proxmox),
 		facts: &hostFacts{}, counters: &hostCounters{}, routes: &routes{}, device: &device{}, fenceLog: &fenceLog{},
-		exposure: &exposure{}, disk: &systemDisk{}, management: &management{}, capacity: &capacity{}, servers: &servers{}, ceph: &cephPools{},
+		exposure: &exposure{}, disk: &systemDisk{}, management: &management{}, exchange: &managementExchange{},
+		capacity: &capacity{}, servers: &servers{}, ceph: &cephPools{},
 	}, outputs{reports: a.reports, traces: a.traces, memoryStore: memoryStore})
 
 	a.startWithLiveness("config", a.planner.run)
@@ -147,7 +149,7 @@ func newAgent(c Config, o *outer) *Agent {
 	a.adviser = newAdviser(a.planner.Latest, a.reports, a.judge.daemon, a.judge.pve)
 
 	if c.Proxmox != nil {
-		a.watchProxmox()
+		a.watchProxmox(guard)
 	}
 	if c.Host != nil {
 		a.watchMachine(guard)
@@ -184,6 +186,7 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 
 	portsChanged := func() {
 		a.probes.retarget()
+		a.judge.exchange.retarget()
 		if a.targets != nil {
 			a.targets.planner.reload.raise()
 		}
@@ -218,9 +221,18 @@ func (a *Agent) watchCluster(guard *portGuard, historyTask *historian) {
 }
 
 // watchProxmox adds the parts that follow Proxmox VE.
-func (a *Agent) watchProxmox() {
+func (a *Agent) watchProxmox(guard *portGuard) {
 	a.start("proxmox", a.config.Proxmox.Run)
 	a.livenessChecker.followRounds("proxmox", a.config.Proxmox)
+
+	if c := a.config; !c.Probe.besideAgent() { // That agent has the port on the management network.
+		a.judge.exchange = &managementExchange{
+			probes: newProbes(c.Probe, slices.Clone), links: a.probes, plans: a.planner.Latest, pve: a.judge.pve,
+			addresses: a.judge.addresses, guard: guard, state: a.state, log: c.Log,
+		}
+		a.startWithLiveness("management addresses", a.judge.exchange.run)
+		a.start("management bulletins", a.judge.exchange.probes.run)
+	}
 
 	a.judge.capacity = &capacity{log: a.config.Log, wake: newSignal(), parsed: map[uint32]parsedInventory{}}
 	a.startWithLiveness("capacity", a.judge.capacity.run)

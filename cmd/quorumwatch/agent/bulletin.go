@@ -56,6 +56,7 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	}
 	if j.role.standby.Load() { // One from before the standby would go out when the ports become free.
 		prober.SetBulletin(nil)
+		j.exchange.send(nil)
 		return
 	}
 
@@ -90,8 +91,10 @@ func (j *judgeTask) renewBulletin(rep *checker.Report, status corosync.Status) {
 	j.outbox.sequence++
 	v.Sequence = j.outbox.sequence
 	v.Leaving = leaving
+	v.UsesManagement = j.exchange.prober() != nil
 	j.capacity.exchange.Share(now, valueOf(&j.capacity.document), &v)
 	prober.SetBulletin(mesh.EncodeMax(nil, v, probe.BulletinRoom(s.FullSize-size.IPv6Extra)))
+	j.exchange.send(&v)
 }
 
 // viewOf returns the bulletin for the other nodes.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -19,6 +20,9 @@ const (
 	freshView = mesh.UsableFor
 	// bulletinDelay is the largest age of a bulletin on arrival: it waits for the next full-size probe.
 	bulletinDelay = calmEvery + judgeEvery + time.Second
+	// missedBulletin is how much newer a bulletin from the management network must be to replace one from Corosync's links,
+	// which says more. The links have then failed to deliver at least one.
+	missedBulletin = 600 * time.Millisecond
 )
 
 // inbox keeps the newest bulletin of each other node. It belongs to the judge's goroutine.
@@ -26,7 +30,11 @@ type inbox struct {
 	log     zerolog.Logger
 	views   []checker.PeerView
 	at      time.Time          // The views were collected then.
-	decoded map[uint32]decoded // The key is the node.
+	decoded map[uint32]decoded // These have come over Corosync's links. The key is the node.
+
+	// byManagement has the newest bulletins from the management network, and substitutes those among them that are in use.
+	byManagement map[uint32]probe.Bulletin
+	substitutes  map[uint32]decoded
 }
 
 // decoded is the newest bulletin of a node.
@@ -40,7 +48,9 @@ type decoded struct {
 }
 
 // collect returns the newest bulletins. It passes new ones to the recorder, which may be nil, and to the exchange.
-func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *record.Recorder, exchange *mesh.Exchange) []checker.PeerView {
+func (in *inbox) collect(
+	now time.Time, prober *keyedProber, management *managementExchange, p *plan, recorder *record.Recorder, exchange *mesh.Exchange,
+) []checker.PeerView {
 	if prober == nil || p == nil {
 		return nil
 	}
@@ -51,7 +61,7 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 	newest := make(map[uint32]probe.Bulletin, len(in.decoded))
 	for _, b := range prober.Bulletins() {
 		peer := p.owners[b.Path].node
-		if old, ok := newest[peer]; !ok || sentLater(b, old) {
+		if old, ok := newest[peer]; !ok || sentAfter(b, old) > 0 {
 			newest[peer] = b
 		}
 	}
@@ -59,8 +69,8 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 	in.at = now
 	in.views = make([]checker.PeerView, 0, len(newest))
 	for peer, b := range newest {
-		d, isNew := in.decode(peer, b, prober.key.Authenticated())
-		if !d.ok {
+		d, isNew := in.decode(in.decoded[peer], peer, b, prober.key.Authenticated())
+		if in.decoded[peer] = d; !d.ok {
 			continue
 		}
 		in.views = append(in.views, checker.PeerView{PeerStatus: d.whole, At: b.At})
@@ -75,19 +85,48 @@ func (in *inbox) collect(now time.Time, prober *keyedProber, p *plan, recorder *
 			excusePause(prober, p, &d)
 		}
 	}
+
+	in.byManagement = management.received()
+	for peer, b := range in.byManagement {
+		in.substitute(peer, b, newest[peer])
+	}
 	return in.views
 }
 
-// sentLater reports whether a node has sent one bulletin after another. A link with a full queue delivers an old bulletin after
+// substitute uses a peer's bulletin from the management network while Corosync's links deliver no recent one. ofLinks is
+// the newest that they have delivered, or the zero value.
+func (in *inbox) substitute(peer uint32, b, ofLinks probe.Bulletin) {
+	d, inUse := in.substitutes[peer]
+
+	if ofLinks.Data == nil || sentAfter(b, ofLinks) > missedBulletin {
+		if !inUse {
+			d = in.decoded[peer] // It has the paths and the cabling for which the new one may have had no room.
+		}
+		d, _ = in.decode(d, peer, b, true)
+	}
+
+	// A congested link delivers old bulletins. Going back to one would look like a restart of the peer's agent.
+	inUseNow := probe.Bulletin{At: d.at, Clock: d.sent.Clock}
+	if !d.ok || (ofLinks.Data != nil && sentAfter(inUseNow, ofLinks) <= 0) {
+		delete(in.substitutes, peer)
+		return
+	}
+
+	in.substitutes[peer] = d
+	in.views = slices.DeleteFunc(in.views, func(v checker.PeerView) bool { return v.Node == peer })
+	in.views = append(in.views, checker.PeerView{PeerStatus: d.whole, At: d.at, ByManagement: true})
+}
+
+// sentAfter returns how long after another bulletin a node has sent one. A link with a full queue delivers an old bulletin after
 // a free link has delivered a new one, so the sender's clock decides. That clock may jump, and so counts only for a few seconds.
-func sentLater(b, other probe.Bulletin) bool {
+func sentAfter(b, other probe.Bulletin) time.Duration {
 	const longestWait = 5 * time.Second
 
 	arrivedLater, leftLater := b.At.Sub(other.At), b.Clock-other.Clock
 	if (arrivedLater - leftLater).Abs() > longestWait {
-		return arrivedLater > 0
+		return arrivedLater
 	}
-	return leftLater > 0
+	return leftLater
 }
 
 // excusePause tells the prober that probes which a peer did not answer while it stalled are not losses.
@@ -102,9 +141,9 @@ func excusePause(prober *keyedProber, p *plan, d *decoded) {
 	}
 }
 
-// decode decodes each bulletin once, although several steps see it and it may arrive several times.
-func (in *inbox) decode(peer uint32, b probe.Bulletin, authenticated bool) (d decoded, isNew bool) {
-	d, known := in.decoded[peer]
+// decode decodes each bulletin once, although several steps see it and it may arrive several times. d is the previous one.
+func (in *inbox) decode(d decoded, peer uint32, b probe.Bulletin, authenticated bool) (_ decoded, isNew bool) {
+	known := d.data != nil
 	if known && d.at.Equal(b.At) {
 		return d, false
 	}
@@ -131,7 +170,6 @@ func (in *inbox) decode(peer uint32, b probe.Bulletin, authenticated bool) (d de
 		d.ok = err == nil && view.Node == peer
 	}
 
-	in.decoded[peer] = d
 	return d, isNew
 }
 

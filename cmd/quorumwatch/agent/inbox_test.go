@@ -19,7 +19,7 @@ func TestOrderOfBulletins(t *testing.T) {
 	} {
 		newer := probe.Bulletin{At: older.At.Add(x.arrived), Clock: older.Clock + x.left}
 
-		if !sentLater(newer, older) || sentLater(older, newer) {
+		if sentAfter(newer, older) <= 0 || sentAfter(older, newer) > 0 {
 			t.Errorf("%s: the order is wrong", name)
 		}
 	}

@@ -28,6 +28,7 @@ type sources struct {
 	fenceLog        *fenceLog
 	device          *device
 	management      *management
+	exchange        *managementExchange
 	facts           *hostFacts
 	counters        *hostCounters
 	disk            *systemDisk
@@ -104,7 +105,7 @@ func newJudge(c Config, in sources, out outputs) *judgeTask {
 		page:       c.Page,
 		log:        c.Log,
 		hurry:      out.traces.hurry,
-		inbox:      inbox{log: c.Log, decoded: map[uint32]decoded{}},
+		inbox:      inbox{log: c.Log, decoded: map[uint32]decoded{}, substitutes: map[uint32]decoded{}},
 		recording:  recording{config: c.Trace, software: c.Software, traces: out.traces},
 	}
 }
@@ -161,7 +162,7 @@ func (j *judgeTask) end() {
 func (j *judgeTask) step(now time.Time) {
 	status := j.daemon.Status()
 	prober := j.probes.Latest()
-	views := j.inbox.collect(now, prober, j.merged.plan, j.recording.recorder, &j.capacity.exchange)
+	views := j.inbox.collect(now, prober, j.exchange, j.merged.plan, j.recording.recorder, &j.capacity.exchange)
 
 	j.merge(now, status, views)
 	j.silences.follow(now, views)
@@ -182,7 +183,7 @@ func (j *judgeTask) step(now time.Time) {
 	j.feedCapacity(&rep, &pve)
 
 	if p := j.merged.plan; p != nil {
-		j.management.ask(managementAddrs(j.state.Unheard(), in.Proxmox.Nodes, p.addresses, j.addresses.Latest()))
+		j.management.ask(managementAddrs(j.state.Unheard(), valueOf(&j.exchange.known), p.addresses, j.addresses.Latest()))
 	}
 	j.sites.step(now, j.planner.Settings().Sites, j.merged.cluster.Nodes, &rep, &j.log)
 	j.recording.step(now, &j.merged, prober, status, &rep)
@@ -239,6 +240,7 @@ func (j *judgeTask) input(now time.Time, status corosync.Status, views []checker
 	in.Self.Failed = j.notifier.deliveries.failing(j.planner.Settings().Receivers)
 	in.Self.Shared = valueOf(&j.planner.sharedFault)
 
+	j.exchange.complete(&in, j.inbox.byManagement)
 	if p := j.merged.plan; p != nil {
 		in.Warnings = p.warnings
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -102,16 +101,16 @@ func (m *management) publish(node uint32, path tcpprobe.Path) {
 	}
 }
 
-// managementAddrs returns the addresses that Proxmox VE has for some nodes. It leaves out ring addresses, which are known
-// to be silent, and those at which another node or this host would answer.
-func managementAddrs(nodes []uint32, pve []proxmox.Node, ring []corosync.Address, own []netip.Addr) map[uint32]netip.Addr {
+// managementAddrs returns the known management addresses of some nodes. It leaves out ring addresses, which the probes
+// watch, and those at which another node or this host would answer.
+func managementAddrs(nodes []uint32, known map[uint32]netip.Addr, ring []corosync.Address, own []netip.Addr) map[uint32]netip.Addr {
 	if len(nodes) == 0 {
 		return nil
 	}
 
 	users := map[netip.Addr]int{}
-	for _, n := range pve {
-		users[n.IP.Unmap()]++
+	for _, a := range known {
+		users[a]++
 	}
 	for _, a := range ring {
 		users[a.Addr.Unmap()]++
@@ -121,9 +120,9 @@ func managementAddrs(nodes []uint32, pve []proxmox.Node, ring []corosync.Address
 	}
 
 	addrs := map[uint32]netip.Addr{}
-	for _, n := range pve {
-		if ip := n.IP.Unmap(); slices.Contains(nodes, n.ID) && ip.IsGlobalUnicast() && users[ip] == 1 {
-			addrs[n.ID] = ip
+	for _, node := range nodes {
+		if ip := known[node]; ip.IsGlobalUnicast() && users[ip] == 1 {
+			addrs[node] = ip
 		}
 	}
 

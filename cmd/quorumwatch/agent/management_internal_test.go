@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/quorumwatch/quorumwatch/corosync"
-	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
 func TestManagementAddrs(t *testing.T) {
@@ -23,7 +22,7 @@ func TestManagementAddrs(t *testing.T) {
 		addr("192.0.2.9"):       false, // this host
 		addr("127.0.1.1"):       false,
 	} {
-		got := managementAddrs([]uint32{2}, []proxmox.Node{{ID: 2, IP: ip}, {ID: 3, IP: addr("192.0.2.3")}}, ring, own)
+		got := managementAddrs([]uint32{2}, map[uint32]netip.Addr{2: ip.Unmap(), 3: addr("192.0.2.3")}, ring, own)
 		if asked && (len(got) != 1 || got[2] != ip) || !asked && len(got) > 0 {
 			t.Errorf("%v: asks %v", ip, got)
 		}

@@ -16,12 +16,12 @@ import (
 )
 
 // manage gives the nodes a management network, and returns the number of probes on it.
-func (w badLineWorld) manage(change func(*simulation.ManagementPath)) *atomic.Int64 {
+func (w *world) manage(change func(*simulation.ManagementPath)) *atomic.Int64 {
 	var probes atomic.Int64
 
 	w.management.Store(new(func(to netip.Addr) simulation.ManagementPath {
 		probes.Add(1)
-		node := slices.IndexFunc(allFour, func(n uint32) bool { return scenario.ManagementAddr(n) == to }) + 1
+		node := slices.IndexFunc(w.layout.Nodes(), func(n scenario.Node) bool { return scenario.ManagementAddr(n.ID) == to }) + 1
 		path := simulation.ManagementPath{Node: uint32(node), RTT: 30 * time.Millisecond}
 		change(&path)
 

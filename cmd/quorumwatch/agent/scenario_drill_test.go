@@ -43,8 +43,24 @@ func TestDrills(t *testing.T) {
 	})
 }
 
-// TestDrillSeries plays generated drills. One in a hundred may break a rule, but none with a false certain statement about
-// quorum. `NIGHTLY=17 SEEDS=1 go test -v -run TestDrillSeries` tells the story of one.
+// TestDrillsWithManagement plays the named drills that have Proxmox VE again, with a management network on which the agents
+// hear each other. It leaves out those with packet loss.
+func TestDrillsWithManagement(t *testing.T) {
+	tier.Nightly(t)
+	tier.NoRace(t)
+
+	drills := slices.Concat(scenario.KnownDrills(), scenario.ConductDrills(), scenario.ActionDrills(), scenario.MendedDrills())
+	drills = slices.DeleteFunc(drills, func(d scenario.Drill) bool { return len(d.Armed) == 0 || d.HasLoss() })
+
+	playNamed(t, drills, func(d scenario.Drill) string { return d.Name }, func(t *testing.T, d scenario.Drill, done func(scenario.Result)) {
+		d.Management = true
+		playDrill(t, d, func(result scenario.DrillResult) { done(result.Result) })
+	})
+}
+
+// TestDrillSeries plays generated drills, half of those with Proxmox VE also with a management network. One in a hundred
+// may break a rule, but none with a false certain statement about quorum.
+// `NIGHTLY=17 SEEDS=1 go test -v -run TestDrillSeries` tells the story of one.
 func TestDrillSeries(t *testing.T) {
 	tier.Nightly(t)
 
@@ -61,6 +77,7 @@ func TestDrillSeries(t *testing.T) {
 
 	for _, seed := range seeds {
 		d := scenario.GenerateDrill(seed, maxNodes)
+		d.Management = seed%2 == 1 && len(d.Armed) > 0
 
 		t.Run(d.Name, func(drill *testing.T) {
 			playDrill(drill, d, func(result scenario.DrillResult) {
@@ -124,5 +141,9 @@ func (s *drillSeries) add(result scenario.DrillResult) {
 // inDrillWorld runs body with the healthy cluster of a drill.
 func inDrillWorld(t *testing.T, d scenario.Drill, body func(scenario.World, *pvesim.Cluster)) {
 	t.Helper()
+	if d.Management {
+		inManagedWorld(t, d.Cluster, d.PVE, func(w *world) { body(w, w.Proxmox) })
+		return
+	}
 	inProxmoxWorld(t, d.Cluster, d.PVE, nil, func(w *world) { body(w, w.Proxmox) })
 }

@@ -25,6 +25,9 @@ type world struct {
 	// management is the network of Proxmox VE's own addresses. With nil, nothing answers there.
 	management atomic.Pointer[func(to netip.Addr) simulation.ManagementPath]
 
+	// managementAddr returns the address of a host there. With nil, the agents exchange no bulletins there.
+	managementAddr func(node uint32) netip.Addr
+
 	moreMessages int // than maxMessages are no storm
 }
 
@@ -41,11 +44,25 @@ func inWorld(t *testing.T, layout scenario.Cluster, prepare func(*simulation.Nod
 // inProxmoxWorld is inWorld for nodes with the Proxmox VE that pve returns. Both may be nil.
 func inProxmoxWorld(t *testing.T, layout scenario.Cluster, pve func(time.Time) *pvesim.Cluster, prepare func(*simulation.Node), body func(*world)) {
 	t.Helper()
+	(&world{layout: layout}).play(t, pve, prepare, body)
+}
+
+// inManagedWorld is inProxmoxWorld for agents that have their addresses on a management network, which works at first.
+func inManagedWorld(t *testing.T, layout scenario.Cluster, pve func(time.Time) *pvesim.Cluster, body func(*world)) {
+	t.Helper()
+
+	w := &world{layout: layout, managementAddr: scenario.ManagementAddr}
+	w.manage(func(*simulation.ManagementPath) {})
+	w.play(t, pve, nil, body)
+}
+
+func (w *world) play(t *testing.T, pve func(time.Time) *pvesim.Cluster, prepare func(*simulation.Node), body func(*world)) {
+	t.Helper()
 	t.Parallel()
 
-	w := &world{layout: layout}
+	layout := w.layout
 	config := player.Config{
-		Conf: layout.Conf(), Sites: layout.SitesByNode(), Seed: 1, Proxmox: pve,
+		Conf: layout.Conf(), Sites: layout.SitesByNode(), Seed: 1, Proxmox: pve, ManagementAddr: w.managementAddr,
 		Delay: func(uint32, uint32) time.Duration { return oneWay },
 		Management: func(_ uint32, to netip.Addr) simulation.ManagementPath {
 			if path := w.management.Load(); path != nil {

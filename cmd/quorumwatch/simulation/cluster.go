@@ -37,6 +37,9 @@ type Config struct {
 	// Management returns the state of a path outside of Corosync's links. With nil, nothing answers there.
 	Management func(from uint32, to netip.Addr) ManagementPath
 
+	// ManagementAddr returns a node's own address on that network. With nil, the agents exchange no bulletins there.
+	ManagementAddr func(node uint32) netip.Addr
+
 	Seed uint64 // It decides which packets are lost, and all else that is random in an agent.
 
 	// Turn is called by each task before it works. With that of internal/testing/turns, the Seed fixes a whole run. It may be nil.
@@ -101,6 +104,7 @@ func New(config Config) (*Cluster, error) {
 			for link, addr := range from.addrs {
 				c.Net.Script(addr, to.addrs[link], func(since time.Duration) simnet.Link { return c.Path(from, to, link, since) })
 			}
+			c.connectManagement(from, to)
 		}
 	}
 	return c, nil
@@ -141,6 +145,10 @@ func (c *Cluster) addNode(of corosync.Node) error {
 			return fmt.Errorf("node %d: %w", of.ID, err)
 		}
 		n.addrs[link], own = addr, append(own, addr)
+	}
+
+	if c.config.ManagementAddr != nil {
+		own = append(own, c.config.ManagementAddr(n.ID))
 	}
 
 	n.Host = c.Net.Host(n.Name, own...)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/corosync/sim"
+	"github.com/quorumwatch/quorumwatch/probe/simnet"
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -16,6 +17,22 @@ type ManagementPath struct {
 	Node     uint32 // It has the address, and answers while it has power. Zero means that nothing arrives.
 	RTT      time.Duration
 	Rejected bool // A router or a firewall refuses the connection.
+	OnlyTCP  bool // A firewall drops the bulletins.
+}
+
+// connectManagement lets the datagrams between two management addresses follow Config.Management.
+func (c *Cluster) connectManagement(from, to *Node) {
+	if c.config.ManagementAddr == nil {
+		return
+	}
+
+	addr := c.config.ManagementAddr(to.ID)
+	c.Net.Script(c.config.ManagementAddr(from.ID), addr, func(time.Duration) simnet.Link {
+		path := c.config.Management(from.ID, addr)
+		arrives := path.Node == to.ID && !path.Rejected && !path.OnlyTCP && from.HasPower() && to.HasPower()
+
+		return simnet.Link{Delay: path.RTT / 2, Down: !arrives}
+	})
 }
 
 // knock returns the TCP probes of a node. All that are not for the API go to the server of the quorum device.

@@ -39,7 +39,9 @@ type Config struct {
 	Proxmox   func(time.Time) *pvesim.Cluster
 	BootAfter time.Duration // See simulation.Config.
 
-	Management func(from uint32, to netip.Addr) simulation.ManagementPath // It may be nil.
+	// These describe the management network, as in simulation.Config. Both may be nil.
+	Management     func(from uint32, to netip.Addr) simulation.ManagementPath
+	ManagementAddr func(node uint32) netip.Addr
 
 	// Prepare changes the settings of a node before its first agent starts. Its only receiver is the Inbox. It may be nil.
 	Prepare func(*simulation.Node)
@@ -90,7 +92,8 @@ func (p *Player) build(dir string) (err error) {
 	c := p.config
 
 	config := simulation.Config{
-		Conf: c.Conf, ConfFile: confFile, Seed: c.Seed, Turn: p.turns.Take, BootAfter: c.BootAfter, Management: c.Management,
+		Conf: c.Conf, ConfFile: confFile, Seed: c.Seed, Turn: p.turns.Take, BootAfter: c.BootAfter,
+		Management: c.Management, ManagementAddr: c.ManagementAddr,
 		Daemons: sim.Config{Software: cmp.Or(c.Corosync, defaultCorosync), Traffic: time.Second, Seed: c.Seed},
 		Path: func(from, to uint32, link int, now time.Duration) simnet.Link {
 			return p.network.Load().At(from, to, link, now)

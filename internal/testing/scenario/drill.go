@@ -22,6 +22,9 @@ type Drill struct {
 	// Armed are the nodes with an active LRM. The first is the manager. Without any, the cluster has no Proxmox VE.
 	Armed []uint32
 
+	// Management says that the agents of an armed cluster hear each other over a management network, which never fails.
+	Management bool
+
 	// Conduct is what the administrator does first.
 	Conduct Conduct
 

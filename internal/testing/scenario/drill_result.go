@@ -83,7 +83,13 @@ func (p *drillPlay) hasQuorum(nodes []uint32) bool {
 
 // settledSide reports whether a side has had its fate for long enough to have told it.
 func (p *drillPlay) settledSide(s side) bool {
-	rests := p.oracle.since(s.decided) >= resultLag && (!s.decided.Before(p.oracle.changed) || p.oracle.settled())
+	lag := resultLag
+	if p.drill.Management {
+		// The side that notifies for all may not have settled yet. This one takes over after its turn.
+		lag += policy.StepIn + policy.ClaimFor
+	}
+
+	rests := p.oracle.since(s.decided) >= lag && (!s.decided.Before(p.oracle.changed) || p.oracle.settled())
 
 	return s.steady && rests && !p.losesVotes(s)
 }
@@ -194,7 +200,12 @@ func (p *drillPlay) latestMessage(nodes []uint32) (m Message, sent bool) {
 
 // wrongResult says what is wrong with the latest message of a side, or returns "".
 func (p *drillPlay) wrongResult(s side) string {
-	m, sent := p.latestMessage(s.nodes)
+	senders := s.nodes
+	if p.drill.Management { // One agent notifies for all sides.
+		senders = p.Cluster.all()
+	}
+
+	m, sent := p.latestMessage(senders)
 	if !sent {
 		return "they have sent nothing"
 	}

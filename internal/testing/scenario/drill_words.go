@@ -28,7 +28,7 @@ func asksForNodes(text string) bool {
 }
 
 // who matches the names of some nodes.
-const who = `((?i:site) [\w-]+|(?i:all nodes|both sides|the other \d+ nodes|the \d+ nodes on this side)|\b[a-c]\d+(?:(?:,| and)? [a-c]\d+)*)`
+const who = `((?i:site) [\w-]+|(?i:all (?:\d+ )?nodes|both sides|the other \d+ nodes|the \d+ nodes on this side)|\b[a-c]\d+(?:(?:,| and)? [a-c]\d+)*)`
 
 // reader knows the names that one agent uses.
 type reader struct {
@@ -82,9 +82,10 @@ type fate struct {
 }
 
 var (
-	fatePhrase = regexp.MustCompile(who + `( will| will probably| probably| may)? ` +
+	fatePhrase = regexp.MustCompile(who + `(?: (?:is|are) running, but (?:is|are) cut off and)?( will| will probably| probably| may)? ` +
 		`(keeps? running|keeps? quorum|(?:has|have) quorum|(?:was|were) forced to have quorum|loses? quorum|(?:has|have) no quorum)`)
 	sentenceEnd = regexp.MustCompile(`\. |\n`)
+	nobody      = regexp.MustCompile(`(?i)no node has quorum`)
 	firstNamed  = regexp.MustCompile(who)
 	condition   = regexp.MustCompile(`(?i)\b(if|unless|should)\b`)
 )
@@ -103,6 +104,9 @@ func (r reader) fates(text string) []fate {
 
 func (r reader) fatesInLine(line string) (fates []fate) {
 	for _, sentence := range sentenceEnd.Split(line, -1) {
+		if nobody.MatchString(sentence) {
+			fates = append(fates, fate{nodes: r.cluster.all(), guess: condition.MatchString(sentence)})
+		}
 		for _, m := range fatePhrase.FindAllStringSubmatch(sentence, -1) {
 			names, modal, verb := m[1], m[2], m[3]
 			fates = append(fates, fate{

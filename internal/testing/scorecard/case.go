@@ -36,6 +36,9 @@ type Case struct {
 	// Armed says that all nodes run Proxmox VE with HA, so that a node without quorum is fenced.
 	Armed bool
 
+	// Management says what the management network of an Armed cluster does. Without a value, there is none.
+	Management Management
+
 	Faults []fault.Fault
 
 	// Script changes what the Faults leave of a path, for a course that they cannot describe. It may be nil.
@@ -138,6 +141,9 @@ func (c Case) String() string {
 	}
 	if c.Armed {
 		parts = append(parts, "armed")
+	}
+	if c.Management != "" {
+		parts = append(parts, "the management network "+string(c.Management))
 	}
 
 	for _, f := range c.Faults {

@@ -45,8 +45,12 @@ func record(t *testing.T, c Case, act func(*recorder)) *Record {
 			n.NoAgent, n.Config.Settings.Receivers[0].Repeat = c.withoutAgents, 4*time.Hour
 		},
 	}
+	if c.Management != "" {
+		config.Management, config.ManagementAddr = c.managementPaths(&r.start), scenario.ManagementAddr
+	}
 	if c.Armed {
 		config.Proxmox = func(now time.Time) *pvesim.Cluster {
+			r.start = now
 			return scenario.NewProxmox(c.Cluster, allNodes(c.Cluster), 1, now, rand.New(rand.NewPCG(c.Seed, 0x707665)))
 		}
 	}

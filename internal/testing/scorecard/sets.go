@@ -60,7 +60,8 @@ func (s Set) Cases(first uint64, count int, kinds []Kind) (all []Case) {
 	return all
 }
 
-// Named returns the case with a name: a seed, a story or another one that is written out. An "s" after a seed starves the agents.
+// Named returns the case with a name: a seed, a story or another one that is written out. An "s" after a seed starves the agents,
+// and a final "m" adds a management network.
 func Named(name string) (Case, error) {
 	written := slices.Concat(CostCases(), OpenCases())
 	for _, story := range Stories() {
@@ -73,6 +74,11 @@ func Named(name string) (Case, error) {
 			return c, nil
 		}
 		names = append(names, c.Name)
+	}
+
+	if plain, managed := strings.CutSuffix(name, "m"); managed {
+		c, err := Named(plain)
+		return c.Managed(), err
 	}
 
 	plain, starved := strings.CutSuffix(name, "s")

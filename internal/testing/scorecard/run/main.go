@@ -29,6 +29,7 @@ var (
 	cases   = flag.Int("cases", 0, "how many generated cases each set has, each also with starved agents (default: as many as are stored)")
 	first   = flag.Uint64("seed", 1, "the first seed")
 	kinds   = flag.String("kind", "", "only this set, or these kinds of one set, with commas")
+	managed = flag.Bool("management", false, "give each case Proxmox VE and a working management network")
 	dir     = flag.String("dir", "", "the `folder` for the results of this build")
 	store   = flag.Bool("store", false, "replace the stored results; run it in the root of the module")
 	informs = flag.Bool("informs", false, "fail only on a false statement")
@@ -112,6 +113,9 @@ func tellStory(t *testing.T) {
 // score plays the chosen cases of a set, and prints their table.
 func score(t *testing.T, set scorecard.Set, only []scorecard.Kind) {
 	chosen := set.Cases(*first, cmp.Or(*cases, set.Size), only)
+	for k := 0; *managed && k < len(chosen); k++ {
+		chosen[k] = chosen[k].Managed()
+	}
 	if *list {
 		for _, c := range chosen {
 			fmt.Println(c)

@@ -198,3 +198,52 @@
   never: [site b is still missing]
   most: 12
   keeps: ["true", no early all-clear]
+
+# In these stories the cluster has a separate management network.
+
+- name: the-switch-dies
+  kind: outage-cut
+  cluster: {sites: [3], links: 1}
+  armed: true
+  management: works
+  bootafter: 30s
+  faults:
+    - {from: 15s, until: 130s, what: silence, nodes: [1, 2, 3], peers: [1, 2, 3]}
+  tail: 170s
+  told:
+    - {by: 18.5s, severity: critical, says: '(?s)all 3 nodes will .*check the switch of link 0'}
+    - {by: 24s, says: '(?s)no node has quorum.*check the switch of link 0'}
+    - {after: 240s, says: running again}
+  never: [other side may also, if a switch has failed, check the power]
+  most: 7
+  keeps: ["true", taken back]
+
+- name: a-site-is-cut-off-but-heard
+  kind: outage-cut
+  cluster: {sites: [2, 3], links: 1}
+  armed: true
+  management: works
+  bootafter: 30s
+  faults:
+    - {from: 15s, until: 130s, what: silence, nodes: [1, 2]}
+  tail: 90s
+  told:
+    - {by: 18.8s, severity: critical, says: '(?s)site a is running, but is cut off.*repair the network between sites a and b'}
+    - {by: 25s, says: site a .*has no quorum}
+  never: [other side may also, check the power]
+  most: 7
+  keeps: ["true", taken back]
+
+- name: a-node-loses-power
+  kind: outage-cut
+  cluster: {sites: [3], links: 1}
+  armed: true
+  management: works
+  faults:
+    - {from: 15s, until: 40s, what: power off, nodes: [1]}
+  tail: 10s
+  told:
+    - {by: 18.5s, severity: critical, says: '(?s)start it if it is off.*management network'}
+  never: [still running]
+  most: 5
+  keeps: ["true"]
