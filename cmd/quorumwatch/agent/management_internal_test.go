@@ -28,3 +28,24 @@ func TestManagementAddrs(t *testing.T) {
 		}
 	}
 }
+
+func TestManagementPeers(t *testing.T) {
+	addr := netip.MustParseAddr
+	p := &plan{local: 1, addresses: []corosync.Address{{Node: 1, Addr: addr("10.0.0.1")}, {Node: 2, Addr: addr("10.0.0.2")}}}
+	host := []netip.Addr{addr("10.0.0.1"), addr("192.0.2.1")}
+
+	for name, tt := range map[string]struct {
+		own, peer string
+		want      int
+	}{
+		"a separate network":           {"192.0.2.1", "192.0.2.2", 1},
+		"Corosync uses that network":   {"10.0.0.1", "10.0.0.2", 0},
+		"only the peer's ring address": {"192.0.2.1", "10.0.0.2", 0},
+		"an outdated /etc/hosts":       {"192.0.2.9", "192.0.2.2", 0},
+		"another version of IP":        {"192.0.2.1", "2001:db8::2", 0},
+	} {
+		if _, peers := managementPeers(map[uint32]netip.Addr{1: addr(tt.own), 2: addr(tt.peer)}, p, host); len(peers) != tt.want {
+			t.Errorf("%s: %v", name, peers)
+		}
+	}
+}

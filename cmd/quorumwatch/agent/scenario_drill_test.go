@@ -142,7 +142,7 @@ func (s *drillSeries) add(result scenario.DrillResult) {
 func inDrillWorld(t *testing.T, d scenario.Drill, body func(scenario.World, *pvesim.Cluster)) {
 	t.Helper()
 	if d.Management {
-		inManagedWorld(t, d.Cluster, d.PVE, func(w *world) { body(w, w.Proxmox) })
+		inManagedWorld(t, d.Cluster, d.PVE, nil, func(w *world) { body(w, w.Proxmox) })
 		return
 	}
 	inProxmoxWorld(t, d.Cluster, d.PVE, nil, func(w *world) { body(w, w.Proxmox) })

@@ -48,12 +48,12 @@ func inProxmoxWorld(t *testing.T, layout scenario.Cluster, pve func(time.Time) *
 }
 
 // inManagedWorld is inProxmoxWorld for agents that have their addresses on a management network, which works at first.
-func inManagedWorld(t *testing.T, layout scenario.Cluster, pve func(time.Time) *pvesim.Cluster, body func(*world)) {
+func inManagedWorld(t *testing.T, layout scenario.Cluster, pve func(time.Time) *pvesim.Cluster, prepare func(*simulation.Node), body func(*world)) {
 	t.Helper()
 
 	w := &world{layout: layout, managementAddr: scenario.ManagementAddr}
 	w.manage(func(*simulation.ManagementPath) {})
-	w.play(t, pve, nil, body)
+	w.play(t, pve, prepare, body)
 }
 
 func (w *world) play(t *testing.T, pve func(time.Time) *pvesim.Cluster, prepare func(*simulation.Node), body func(*world)) {
