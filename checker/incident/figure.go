@@ -58,10 +58,10 @@ func (f Figure) changesTo(present Figure) bool {
 		(was.Count == 0) != (is.Count == 0) || grows(was.LongestGap, is.LongestGap) || grows(was.LongestDelay, is.LongestDelay)
 }
 
-// Shows reports whether the Figure is close enough to a measured packet loss. Each node keeps its own Figure, and the narrow
-// tolerance keeps the nodes from showing different numbers.
+// Shows reports whether the Figure is close enough to a measured packet loss. Each node keeps its own Figure. With this
+// tolerance, the numbers of two nodes differ by less than a quarter. A narrower one follows the noise of a young estimate.
 func (f Figure) Shows(loss period.Count) bool {
-	const within = 1.08
+	const within = 1.115
 
 	shown, present := f.Loss.Ratio(), loss.Ratio()
 
