@@ -39,6 +39,7 @@ type due struct {
 	Notification
 	alert        checker.Alert
 	to           []uint32  // the nodes that have the same notification to send; empty: all
+	ownSide      bool      // no node beyond a partition can send it
 	name         string    // key under which the receiver knows the alert
 	by           uint32    // node that sent the last notification about the alert
 	since        time.Time // when the notification became due here
@@ -123,6 +124,7 @@ func (l *ledger) complete(now time.Time, m due, before *due, s Input) *due {
 		// change only refreshes the content, or these timers would restart in every update.
 		before = &due{since: now}
 	}
+	before.ownSide = m.ownSide
 	before.Notification, before.alert, before.to, before.name, before.by = m.Notification, m.alert, m.to, m.name, m.by
 
 	return before

@@ -118,7 +118,7 @@ func notificationFor(a *checker.Alert, update *checker.AlertUpdate, e Entry, not
 	}
 	n.Reunited = n.Phase == outage.PhaseRecovered && len(a.Incident.Alarm.Summary) == 0
 
-	return due{Notification: n, to: update.To}
+	return due{Notification: n, to: update.To, ownSide: update.OwnSide}
 }
 
 // unsentUpdate returns the first update of an alert that the receiver has not been sent, or nil. Updates about recovery count only
@@ -158,9 +158,9 @@ func (l *ledger) notifiedUntil(a *checker.Alert, update *checker.AlertUpdate, na
 		// Use the time of the Report that was sent. An update that arose during a slow call is older than the delivery, and would be
 		// lost.
 		return cmp.Or(l.lastContent[name].at, e.At)
-	case update.Result && update.Lasting && len(update.To) > 0 && !slices.Contains(update.To, e.By):
-		// This side's quorum was forced. The other side sees only that it has quorum, so its notification lacks the warning.
-		return e.At.Add(-update.Lag)
+	case update.OwnSide && len(update.To) > 0 && !slices.Contains(update.To, e.By):
+		// The last notification is from another side of the partition, and lacks this result however recent it is.
+		return e.At
 	case update.Phase == outage.PhaseRestarted, e.Phase >= update.Phase && e.Phase != outage.PhaseRecovered && !e.Over:
 		// A peer has reported this phase or a later one. This node may have seen the same event up to Lag later.
 		return e.At.Add(update.Lag)

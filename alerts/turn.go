@@ -44,7 +44,7 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	for k := range s.Peers {
 		p := &s.Peers[k]
 		same := slices.IndexFunc(p.Receivers, func(r mesh.Receiver) bool { return r.ID == l.id })
-		across := isAcross(now, s.Report, p) && m.Incident.Result.Fate != outage.ResultForced // Only its own side reports a forced quorum.
+		across := isAcross(now, s.Report, p) && !m.ownSide
 		lacksUpdate := len(m.to) > 0 && !slices.Contains(m.to, p.Node) && !across
 		if same < 0 || !(across || takesTurns(now, m, s.Report, p)) || lacksUpdate {
 			continue

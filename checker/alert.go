@@ -86,6 +86,9 @@ type AlertUpdate struct {
 
 	// To are the nodes that have the same news. It is empty if all have.
 	To []uint32
+
+	// OwnSide says that no other side of a partition can report this result, even if the sides hear each other.
+	OwnSide bool
 }
 
 // Detail is one statement of a message, without figures, which change all the time.

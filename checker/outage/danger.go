@@ -14,6 +14,9 @@ type Danger struct {
 	// Settled says that all members of this ring have quorum, and that none is about to leave it.
 	Settled bool
 
+	// OthersUnsettled says that another side of a partition is heard over the management network, and has no result yet.
+	OthersUnsettled bool
+
 	// Near says that quorum or a watchdog is at risk, or was a moment ago. Notifications about any recovery wait meanwhile.
 	Near bool
 

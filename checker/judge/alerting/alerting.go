@@ -98,7 +98,8 @@ func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (al
 		// The network already works again. Backdate the update, so that only a receiver that has had no page at all gets it.
 		newest.At = o.Alarm
 	case newest.Result:
-		newest.To = entry.Result.ChangedFor
+		// Another side sees that this one has quorum, but not that it was forced. A side that has not settled reports no result.
+		newest.To, newest.OwnSide = entry.Result.ChangedFor, entry.Result.Fate == outage.ResultForced || d.OthersUnsettled
 	}
 
 	return append(all, newest)

@@ -41,6 +41,7 @@ func readDanger(f *Facts, prev *Danger) Danger {
 	d.Decided = d.CorosyncGone || (o != nil && o.Transitive && f.Split.Decided())
 	d.Loses = LacksQuorum(f) || (o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID))
 	d.Repaired, d.FaultyLastLink, d.Rebooting = AwaitsRing(f), f.FaultyLastLink, len(f.Rebooting) > 0
+	d.OthersUnsettled = awaitsOtherSide(f)
 	d.HasBackup = len(f.Writes.InUse) > 0 && len(f.Writes.Last) == 0
 	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming &&
 		!slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })

@@ -200,11 +200,15 @@ func (p *drillPlay) latestMessage(nodes []uint32) (m Message, sent bool) {
 
 // wrongResult says what is wrong with the latest message of a side, or returns "".
 func (p *drillPlay) wrongResult(s side) string {
-	senders := s.nodes
-	if p.drill.Management { // One agent notifies for all sides.
-		senders = p.Cluster.all()
+	wrong := p.wrongResultFrom(s.nodes, s)
+	if wrong != "" && p.drill.Management { // An agent on another side may have notified for all.
+		return p.wrongResultFrom(p.Cluster.all(), s)
 	}
+	return wrong
+}
 
+// wrongResultFrom is wrongResult for the latest message of some senders.
+func (p *drillPlay) wrongResultFrom(senders []uint32, s side) string {
 	m, sent := p.latestMessage(senders)
 	if !sent {
 		return "they have sent nothing"
