@@ -59,7 +59,13 @@ type Report struct {
 	Silence   *Silence        `json:"silence,omitempty"`
 	Findings  []Finding       `json:"findings"` // worst first
 	Severity  Severity        `json:"severity"` // of the worst incident, or finding that belongs to none
+
+	// Improvements is the list of the command check. It is nil until the agent has computed it, which is not the same as empty.
+	Improvements *Improvements `json:"improvements,omitempty"`
 }
+
+// Improvements is what to change in a cluster, the most dangerous first.
+type Improvements = whatif.Improvements
 
 // Tolerance is what the cluster tolerates on its only working link.
 type Tolerance = whatif.Tolerance

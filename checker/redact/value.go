@@ -33,7 +33,8 @@ var nameFields = map[string]Kind{
 // fixedFields are fields of the type string that have fixed words. A field whose type has a name of its own has them, too.
 var fixedFields = strings.Fields(`Finding.Code Finding.Runbook Finding.Why Finding.Incident ClusterStatus.Incident Incident.Key
 	Incident.Former Incident.PartOf Outage.Key Outage.Keys Outage.About Corosync.State Quorum.Provider Quorum.Flags Device.Algorithm HA.State HANode.Basis Margin.Basis
-	Document.Version Report.Software Window.Cause Reset.Cause Interface.Kind Interface.Tunnel Route.Tunnel Bond.Mode Mitigation.Set`)
+	Document.Version Report.Software Window.Cause Reset.Cause Interface.Kind Interface.Tunnel Route.Tunnel Bond.Mode Mitigation.Set
+	Todo.Name Acceptance.Point`)
 
 // LearnAddresses gives a stand-in to each field of a value that is an address. It does not change the value.
 func (r *Redactor) LearnAddresses(value any) {
@@ -83,7 +84,7 @@ func (r *Redactor) Value(pointer any, general ...string) {
 			if n := r.names[strings.ToLower(text)]; n != nil && nameFields[field] != "" {
 				return n.standIn
 			}
-			if code, subject, found := strings.Cut(text, ":"); found && field == "Finding.Key" && isPlain(code) {
+			if code, subject, found := strings.Cut(text, ":"); found && (field == "Finding.Key" || field == "Todo.Findings") && isPlain(code) {
 				return code + ":" + r.Text(subject)
 			}
 			if isEnum || slices.Contains(fixedFields, field) || slices.Contains(general, text) {

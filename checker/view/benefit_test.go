@@ -25,16 +25,6 @@ func TestByBenefit(t *testing.T) {
 		hints = append(hints, findingProblem(&checker.Finding{Code: code}))
 	}
 
-	if best := bestImprovement(hints[1:2], hints[2:]); best.Findings[0].Code != lint.CodeSingleLink {
-		t.Errorf("%s comes before a second link", best.Findings[0].Code)
-	}
-	if best := bestImprovement(hints[1:2], hints[2:3]); best.Findings[0].Code != "address-leased" {
-		t.Errorf("%s comes before a serious weak point", best.Findings[0].Code)
-	}
-	if best := bestImprovement(nil, hints[:1]); best != nil {
-		t.Errorf("the event %s is called an improvement", best.Findings[0].Code)
-	}
-
 	for k, p := range byBenefit(hints) {
 		if got := p.Findings[0].Code; got != want[k] {
 			t.Errorf("place %d has %s, want %s", k+1, got, want[k])

@@ -20,8 +20,9 @@ type View struct {
 	Next     []Next    // the cost of each next failure, the worst first
 	Steps    []Step    // from silence to reset
 	Troubles []Trouble // in the order of repair
-	Best     *Trouble  // the weak point among Troubles and Hints whose fix helps most; may be nil
-	Hints    []Trouble // findings that can wait, the most useful first
+	Hints    []Trouble // findings that can wait and are not among the Improvements, the most useful first
+
+	Improvements *Improvements // nil without a cluster, and while that is not safe
 }
 
 // Mark grades a statement.
@@ -58,15 +59,13 @@ func New(r *checker.Report) View {
 	problems, hints := problemsOf(r)
 	headline := headlineOf(r, problems)
 
-	v := View{Headline: headline, Troubles: troubles(problems), Hints: troubles(byBenefit(hints))}
+	v := View{Headline: headline, Troubles: troubles(problems), Improvements: improvementsOf(r)}
+	v.Hints = v.Improvements.unlisted(troubles(byBenefit(hints)))
 	for k, p := range problems {
 		sameAdvice := func(other problem) bool { return other.Advice == p.Advice }
 		if p.Advice != "" && !headline.says(p.Advice) && !slices.ContainsFunc(problems[:k], sameAdvice) {
 			v.Troubles[k].Todo = checker.WordingOf(p.Instruction, p.Advice)
 		}
-	}
-	if best := bestImprovement(problems, hints); best != nil {
-		v.Best = new(trouble(*best))
 	}
 	if r.Clustered() {
 		v.Next, v.Steps = nextFailures(r), steps(r)

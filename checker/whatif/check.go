@@ -62,6 +62,15 @@ type Measured struct {
 	// Advisories are an agent's other findings that ask for a change. They are listed, and leave the Answer alone.
 	Advisories []finding.Finding
 
+	// Acceptances are those of the user. They change the list and not the Answer, and do not apply to Changes.
+	Acceptances []Acceptance
+
+	// Listed is the list that the agent has computed for the same question, or nil.
+	Listed *Improvements
+
+	// Checkpoint is as in Input.
+	Checkpoint func() error
+
 	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
 	PeerFlags string
 }
@@ -99,6 +108,10 @@ type Checked struct {
 	Load       []string          `json:"load"`
 	Findings   []finding.Finding `json:"findings"`
 	Todo       []Todo            `json:"todo"`
+	Accepted   []Todo            `json:"accepted,omitempty"`
+
+	// Acceptable says that Todo is about a running cluster, whose points the user can accept.
+	Acceptable bool `json:"-"`
 
 	// Steps are the parts of Report.Next.
 	Steps []NextStep `json:"-"`
@@ -167,7 +180,7 @@ func Check(in Measured) (*Report, error) {
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated, question.Recommend = in.Cure, in.Tolerated, in.Recommend
-	question.Jobs, question.ArmsNewNodes = in.Jobs, true
+	question.Jobs, question.ArmsNewNodes, question.Checkpoint = in.Jobs, true, in.Checkpoint
 	question.KeepsNodes = in.PeerFlags != "" // A peer may stand for a site whose nodes are not known yet.
 	if c.hasCure() {
 		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Mitigation }
@@ -201,7 +214,7 @@ func Check(in Measured) (*Report, error) {
 		c.Check.First = first.Name
 	}
 
-	c.Check.Todo = c.todo(v)
+	c.list(v)
 	c.word(v)
 
 	return c.Report, nil

@@ -201,7 +201,8 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 	if c.answered() < len(c.paths) {
 		next = append(next, NextStep{Text: c.getAnswers()})
 	}
-	if slices.ContainsFunc(c.Proposals, func(p Proposal) bool { return p.After == nil }) {
+	allAccepted := len(c.Check.Accepted) > 0 && c.Check.Improvements().Changes() == 0
+	if !allAccepted && slices.ContainsFunc(c.Proposals, func(p Proposal) bool { return p.After == nil }) {
 		next = append(next, NextStep{Text: "to see all effects of a recommended change, pass its flags to 'quorumwatch plan'"})
 	}
 
@@ -216,7 +217,7 @@ func (c *check) withGeneralSteps(ground checkGround, next []NextStep) []NextStep
 		return slices.Insert(next, 0, c.Last().repairStep())
 	case c.Danger != "":
 		return slices.Insert(next, 0, NextStep{Text: "the cluster is not safe now, so deal with that first", Command: "quorumwatch status"})
-	case c.Answer == Change && !c.tolerated && ground != troubledLately && ground != tooSlow:
+	case c.Answer == Change && !c.tolerated && !allAccepted && ground != troubledLately && ground != tooSlow:
 		return append(next, NextStep{Text: "disarm HA, make the changes, and check again"})
 	}
 	return next

@@ -252,15 +252,17 @@ func (c *check) delay() Limit {
 }
 
 // latencyExcess says how the slowest measured path exceeds Proxmox's limit, or returns "".
-func (c *check) latencyExcess() string {
-	var worst latency
+func (c *check) latencyExcess() string { return c.slowest().excess(len(c.Last().cluster.Nodes)) }
+
+// slowest returns the latency of the slowest measured path.
+func (c *check) slowest() (worst latency) {
 	for _, p := range c.paths {
 		if rtt := p.P50.Duration(); rtt > worst.rtt {
 			worst = latency{rtt, p.Link, c.Cluster.Name(c.Local), p.Peer}
 		}
 	}
 
-	return worst.excess(len(c.Last().cluster.Nodes))
+	return worst
 }
 
 // weak returns l as passed unless there are weak points of its name. The cure is a proposal that removes one of them, or else fallback.

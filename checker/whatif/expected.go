@@ -30,7 +30,7 @@ func (j *judge) expect(c *Cluster, network paths) *forecast.Rate {
 	case j.Network.impaired():
 		return forecast.Assume(c.Cluster, network.lines(), rng, rounds)
 	case j.record != nil && j.Propose:
-		if f := forecast.Predict(c.Cluster, j.past().sample, rng, func() bool { rounds--; return rounds > 0 }); f.Enough {
+		if f := forecast.Predict(c.Cluster, j.past().sample, rng, func() bool { rounds--; return rounds > 0 && j.checkpoint() == nil }); f.Enough {
 			return &f.TokenLoss
 		}
 	}

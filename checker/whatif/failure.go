@@ -261,7 +261,7 @@ func (l *layout) text(f *Failure, parts []part, armed []string) string {
 	case Failover:
 		return "Corosync will fail over to another link"
 	case Freeze:
-		return "the other nodes will keep quorum after a stall of " + format.Time(l.Timeouts.Membership()) + spare
+		return "the other nodes will keep quorum after a stall of up to " + format.Time(l.Freeze()) + spare
 	case Partial:
 		return who(f.Keep) + " will keep quorum" + losers
 	case Unstable:

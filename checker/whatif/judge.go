@@ -63,8 +63,8 @@ type Input struct {
 	// WithoutDowntimes leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutDowntimes bool
 
-	// Checkpoint is called between short pieces of the work on Failures and on the death of a link. If it returns an
-	// error, Judge ends with that. It may be nil.
+	// Checkpoint is called between short pieces of the work on Failures, on the death of a link and on Trace. If it
+	// returns an error, Judge ends with that. It may be nil.
 	Checkpoint func() error
 
 	repeat bool // repeat a record that is too short for proposals, instead of answering Unknown
@@ -291,7 +291,7 @@ func (j *judge) read(r *Report) (err error) {
 	if j.record, err = newRecord(&j.Cluster, j.Source, j.Trace); err != nil {
 		return err
 	}
-	j.record.seed, j.whole = j.Seed, j.record
+	j.record.seed, j.record.checkpoint, j.whole = j.Seed, j.checkpoint, j.record
 	r.Record = &j.record.Record
 	names, absent, renamed := map[uint32]string{}, []string{}, []string{}
 	for _, n := range j.Trace.Nodes {

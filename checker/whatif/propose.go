@@ -32,6 +32,9 @@ type Proposal struct {
 	changes Changes
 }
 
+// Following returns the proposal as changes that include those of the question that it answers.
+func (p Proposal) Following(asked Changes) Changes { return asked.and(p.changes) }
+
 // candidate is a change to try. text describes what the edits alone do not show.
 type candidate struct {
 	Changes

@@ -80,6 +80,9 @@ type record struct {
 
 	// onlyGaps says that the links lose packets only in occasional short outages, and next to none in between.
 	onlyGaps bool
+
+	// checkpoint is called before each simulation of a part of the trace.
+	checkpoint func() error
 }
 
 func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
@@ -87,7 +90,7 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 		return nil, refuse("", "a cluster of one node has no paths")
 	}
 	copied := *t
-	r := &record{cluster: c, trace: &copied, usual: paths{}}
+	r := &record{cluster: c, trace: &copied, usual: paths{}, checkpoint: func() error { return nil }}
 	r.slots.From, r.slots.Until = t.Span()
 	r.Record = Record{
 		Source: source, Author: r.cluster.Name(t.Author), Start: t.Start.UTC(), Length: format.Seconds(t.At(r.slots.Len())),
@@ -302,4 +305,28 @@ func (c *Cluster) Adopt(t *trace.Trace) *trace.Trace {
 		}
 	}
 	return &out
+}
+
+// SitesOf returns the sites of the nodes in a trace, by nodeid.
+func SitesOf(t *trace.Trace) map[string]string {
+	sites := map[string]string{}
+	for _, n := range t.Nodes {
+		sites[fmt.Sprint(n.ID)] = n.Site
+	}
+
+	return sites
+}
+
+// On returns the cluster with the guests of a trace, and the trace with the nodeids of the cluster.
+func (c Cluster) On(t *trace.Trace) (Cluster, *trace.Trace) {
+	// The agents judge packets that were only held up as late. As lost ones, they would rule out the setting that the agents propose.
+	t = c.Adopt(t).WithHeldPackets(c.Timeouts.Token)
+
+	guests := map[string]int{}
+	for _, n := range t.Nodes {
+		guests[c.Name(n.ID)] = n.Guests
+	}
+	c.Cluster = c.WithGuests(guests)
+
+	return c, t
 }

@@ -86,6 +86,9 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 		out.Runs++
 		lost := len(losses)
 		for _, b := range blocks {
+			if err := r.checkpoint(); err != nil {
+				return nil, err
+			}
 			net, begin := model.NewRecorded(*c, r.trace), r.trace.At(b.From)
 			net.Begin = begin
 			rng := rand.New(rand.NewPCG(r.seed+uint64(run), uint64(b.From))) // equal phases for all settings

@@ -125,7 +125,7 @@ func lastFence(r *checker.Report) (last *outage.Reset) {
 
 // searchCure returns the agents' search for a record.
 func searchCure(record *trace.Trace, c whatif.Cluster) func() *incident.Mitigation {
-	return func() *incident.Mitigation { return lines.MitigationOf(record, c) }
+	return func() *incident.Mitigation { return lines.MitigationOf(record, c, func() bool { return true }) }
 }
 
 // awaitCure returns the incident for which the agent proposes a setting, or nil. The agent may be searching for one, so it

@@ -184,7 +184,7 @@ func follower(c config.Proxmox) agent.Proxmox {
 func settings(c config.Config) agent.Settings {
 	s := agent.Settings{
 		NodeName: c.Corosync.Node, Sites: c.Sites, UsuallyOff: c.UsuallyOff, FailingLoss: c.FailingLoss, CutAfter: c.Alerts.CutAfter,
-		UnusualDelay: c.UnusualDelay, StorageSites: c.StorageSites, DeviceSite: c.DeviceSite,
+		UnusualDelay: c.UnusualDelay, StorageSites: c.StorageSites, DeviceSite: c.DeviceSite, Accepted: c.Accepted,
 		Interval: c.Probe.Interval, FullSize: c.Probe.FullSize, FullSizeInterval: c.Probe.FullSizeInterval,
 		Receivers: allReceivers(c.Alerts), WantsReceiver: true,
 	}

@@ -156,7 +156,7 @@ func heartbeatName(r *checker.Report, now time.Time) string {
 // needRestart returns the changed keys that only take effect after a restart.
 func needRestart(old, next config.Config) []string {
 	live := []string{"corosync.authkey", "corosync.node", "probe.interval", "probe.full_size", "probe.auth",
-		"probe.key_file", "sites", "usually_off", "failing_loss_percent", "unusual_delay", "alerts."}
+		"probe.key_file", "sites", "usually_off", "accepted", "failing_loss_percent", "unusual_delay", "alerts."}
 	before := map[string]string{}
 	for _, s := range old.Settings {
 		before[s.Key] = s.Value

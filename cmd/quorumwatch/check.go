@@ -51,6 +51,8 @@ func newCheckCommand(p *process) *cobra.Command {
 action. It checks the network, the votes and links, Corosync's version and timers, this host's
 interfaces, the agents, and the jobs of Proxmox VE. Its answer fits on one screen; --all prints the
 full report. It evaluates failures from the current state of the cluster, unless --healthy is given.
+'quorumwatch status', the web page and the report files show the same list. To accept a point with a
+reason and an expiry, add the line that --all prints to the setting 'accepted'.
 
 If an agent runs on this node, check uses its measurements of the last hour (trace.keep). Otherwise
 it sends probes for ten seconds, from a separate port to port 5412 of the peers, which must run an
@@ -192,6 +194,9 @@ func (f *checkFlags) measured(ctx context.Context, q *question) (whatif.Measured
 		for _, agent := range agents {
 			if in, status, err := f.ofAgent(ctx, q, agent, sites); err == nil {
 				h.Describe(ctx, &in, status, h.Targets())
+				if f.plan == "" { // The agent may not have a list yet. Its own acceptances come first, and so take precedence.
+					in.Acceptances = append(in.Acceptances, c.Accepted...)
+				}
 				return in, nil
 			}
 		}
@@ -285,7 +290,8 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, 
 	}
 	in.Cluster = cluster
 	if f.plan == "" && len(f.peers) == 0 {
-		source.StartFrom(&in, present.Evidence{Healthy: f.healthy, Daemon: &status})
+		present.StartFrom(&in, present.Evidence{Healthy: f.healthy, Daemon: &status})
+		in.Acceptances = h.Config.Accepted
 	}
 	h.Describe(context.WithoutCancel(ctx), &in, status, targets)
 	if len(f.peers) > 0 && f.plan == "" && h.Conf == nil {

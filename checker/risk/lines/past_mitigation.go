@@ -10,8 +10,8 @@ import (
 )
 
 // MitigationOf returns the last mitigation that the agents of a cluster would have shown during a record, or nil. The fault may have ended
-// before the record does, so it is analyzed as it grew.
-func MitigationOf(record *trace.Trace, c whatif.Cluster) (mitigation *incident.Mitigation) {
+// before the record does, so it is analyzed as it grew. rest is as in Input.
+func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) (mitigation *incident.Mitigation) {
 	const maxAnalyses, leastApart = 20, 30 * time.Second
 
 	first, next := record.Span()
@@ -20,12 +20,12 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster) (mitigation *incident.M
 	in := Input{
 		Running: c.Cluster,
 		Written: func() (whatif.Cluster, error) { return c, nil },
-		Rest:    func() bool { return true },
+		Rest:    rest,
 	}
 
 	var s Analyzer
 	var tracker period.Tracker
-	for until := next - (next-first-1)/step*step; until <= next; until += step {
+	for until := next - (next-first-1)/step*step; until <= next && rest(); until += step {
 		in.Record = record.Cut(0, until)
 		in.Now = record.Start.Add(record.At(until))
 		in.Periods = tracker.Step(in.Now, record, until)

@@ -141,20 +141,23 @@ func (o Overview) Calm() bool {
 	return r.Clustered() && r.Standing != nil && r.Standing.State == checker.Safe && view.SlowSubject(r) == nil
 }
 
-// Improvement returns the change that would help a safe cluster most, or nil if none is known or the page has no place for it.
-func (o Overview) Improvement() *view.Trouble {
+// Improvement returns the first open point of a safe cluster, or nil if there is none or the page has no place for it.
+func (o Overview) Improvement() *view.Improvement {
 	if !o.Monthly || !o.Calm() {
 		return nil
 	}
+	if list := o.View().Improvements; list != nil && len(list.Open) > 0 {
+		return &list.Open[0]
+	}
 
-	return o.View().Best
+	return nil
 }
 
-// WithoutImprovement returns a list without the Improvement, which has its own place.
+// WithoutImprovement returns a list without the findings of the Improvement, which has its own place.
 func (o Overview) WithoutImprovement(list []view.Trouble) []view.Trouble {
-	best := o.Improvement()
+	first := o.Improvement()
 
-	return slices.DeleteFunc(slices.Clone(list), func(t view.Trouble) bool { return best != nil && t.Key == best.Key })
+	return slices.DeleteFunc(slices.Clone(list), func(t view.Trouble) bool { return first != nil && first.StandsFor(t.Key) })
 }
 
 // Matrix returns the state of all paths.

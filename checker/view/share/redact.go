@@ -69,6 +69,14 @@ func (d *Document) removeFreeText() {
 		}
 	}
 
+	if list := d.Report.Improvements; list != nil {
+		for _, t := range slices.Concat(list.Open, list.Accepted) {
+			if t.Acceptance != nil {
+				t.Acceptance.Reason = ""
+			}
+		}
+	}
+
 	for _, h := range d.Hosts {
 		for _, p := range h.Peers {
 			for i := range p.Hops {

@@ -2,6 +2,7 @@ package text
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
@@ -14,12 +15,24 @@ func (a *answerWriter) todo() {
 	}
 
 	for k, t := range a.Check.Todo {
-		a.Wrap(todoLabel(k, t), labels, t.Text)
+		a.Wrap(todoLabel(k, t), labels, todoText(t))
 		if t.Step != "" {
 			a.Wrap("", labels, t.Step)
 		}
 		if t.Command != "" {
 			a.Line("%s", indented(t.Command))
+		}
+	}
+
+	for _, t := range a.Check.Accepted {
+		a.Wrap("accepted", labels, todoText(t))
+	}
+
+	acceptable := slices.DeleteFunc(slices.Clone(a.Check.Todo), whatif.Todo.IsFault)
+	if a.Check.Acceptable && len(acceptable) > 0 {
+		a.Wrap("accept", labels, whatif.HowToAccept+":")
+		for _, t := range acceptable {
+			a.Line("%s", indented(t.AcceptLine()))
 		}
 	}
 }

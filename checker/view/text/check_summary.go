@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
-	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // Summary writes the answer of check on one screen: the verdict, the things to change, the next step, and what was
@@ -63,23 +62,18 @@ func (s *summary) firstStep() whatif.NextStep {
 
 // verdict counts the things to change. It adds the reason of an answer that does not follow from them.
 func (s *summary) verdict() string {
-	changes := len(slices.DeleteFunc(slices.Clone(s.Check.Todo), func(t whatif.Todo) bool { return t.Question }))
-
-	counts := "nothing to change"
-	if changes > 0 {
-		counts = format.Count(changes, "thing") + " to change"
-	}
-	if questions := len(s.Check.Todo) - changes; questions > 0 {
-		counts += ", " + format.Count(questions, "question")
-	}
+	list := s.Check.Improvements()
+	changes, counts := list.Changes(), list.Counts()
 
 	switch {
 	case changes > 0 && s.Answer == whatif.Change:
 		return counts
 	case changes > 0 && s.Answer == whatif.Bad:
 		return counts + "; a repair is needed, because no setting is enough"
-	case len(s.Check.Todo) == 0:
+	case len(list.Open)+len(list.Accepted) == 0:
 		return s.Text
+	case s.Answer == whatif.Change && len(list.Accepted) > 0:
+		return counts + "; an accepted point remains a risk, so the answer is not GOOD"
 	case s.Answer == whatif.Good:
 		return counts + "; " + s.Text
 	}
@@ -129,7 +123,7 @@ func (s *summary) todo() {
 			continue
 		}
 
-		s.text(vital, todoLabel(k, t), t.Text)
+		s.text(vital, todoLabel(k, t), todoText(t))
 		if t.Step != "" {
 			s.text(vital, "", t.Step)
 		}
@@ -141,6 +135,23 @@ func (s *summary) todo() {
 	if hidden > 0 {
 		s.text(usual, "", fmt.Sprintf("and %d more to change", hidden))
 	}
+
+	var accepted []string
+	for _, t := range s.Check.Accepted {
+		accepted = append(accepted, t.Name+": "+t.AcceptanceText())
+	}
+	if len(accepted) > 0 {
+		s.text(major, "accepted", strings.Join(accepted, "; "))
+	}
+}
+
+// todoText returns the text of a point, and what has become of its acceptance.
+func todoText(t whatif.Todo) string {
+	if t.Acceptance == nil {
+		return t.Text
+	}
+
+	return t.Text + "; " + t.AcceptanceText()
 }
 
 // todoLabel returns the number of a thing to change, or the mark of a question.

@@ -159,6 +159,13 @@ func newAgent(c Config, o *outer) *Agent {
 	a.notifier.told = a.past.Told
 	a.startWithLiveness("past", keepPast(a.past))
 
+	if len(c.Hosts) == 0 && !c.SkipImprovements {
+		a.judge.improvements = &improvements{
+			planner: a.planner, reports: a.reports, traces: a.traces, jobs: a.migrations(a.Report), month: a.past.Month, log: c.Log,
+		}
+		a.startSimulation("improvements", a.judge.improvements.run)
+	}
+
 	if c.Control != "" {
 		control := &control{socket: c.Control, silences: a.silences, deliveries: deliveries, rehearsals: a.rehearsals, reports: a.reports, role: role, log: c.Log}
 		a.start("control", control.run)

@@ -89,10 +89,13 @@ func (a *Agent) routes() http.Handler {
 
 // views answers the requests about the present from a Report.
 func (a *Agent) views(report func() *checker.Report, measured http.Handler) http.Handler {
-	migrations := migrationCollector{report: report, history: a.history, proxmox: a.config.Proxmox, rehearsals: a.rehearsals, simulate: a.config.Migration}
+	migrations := a.migrations(report)
 
 	mux := http.NewServeMux()
-	mux.Handle("GET /api/v1/migration", migrations)
+	mux.HandleFunc("GET /api/v1/migration", func(w http.ResponseWriter, r *http.Request) {
+		a.judge.improvements.ask()
+		migrations.ServeHTTP(w, r)
+	})
 	mux.Handle("/", web.New(web.Config{
 		Report:    report,
 		History:   a.history,
@@ -104,6 +107,11 @@ func (a *Agent) views(report func() *checker.Report, measured http.Handler) http
 		Metrics:   measured,
 	}))
 	return mux
+}
+
+// migrations returns the collector of the facts about migrations and jobs.
+func (a *Agent) migrations(report func() *checker.Report) migrationCollector {
+	return migrationCollector{report: report, history: a.history, proxmox: a.config.Proxmox, rehearsals: a.rehearsals, simulate: a.config.Migration}
 }
 
 // Document returns the Report, the history and the redacted corosync.conf for sharing.

@@ -42,6 +42,7 @@ type sources struct {
 	exposure        *exposure
 	livenessChecker *livenessChecker
 	role            *role
+	improvements    *improvements // may be nil
 }
 
 // outputs are the parts that the judge passes its results to. None of them makes it wait.
@@ -174,7 +175,7 @@ func (j *judgeTask) step(now time.Time) {
 
 	var rep checker.Report
 	j.state, rep = judge.Step(j.state, in)
-	rep.Page = j.page
+	rep.Page, rep.Improvements = j.page, j.improvements.Latest()
 
 	old := j.reports.publish(&rep, views)
 	logChanges(&j.log, old, &rep)

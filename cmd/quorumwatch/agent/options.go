@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe"
@@ -69,6 +70,9 @@ type Config struct {
 	// SkipTolerance leaves Report.Tolerance out. It saves each simulated agent about a second of CPU time.
 	SkipTolerance bool
 
+	// SkipImprovements leaves Report.Improvements out. It saves each simulated agent several seconds on a lossy network.
+	SkipImprovements bool
+
 	// Hold is called before each piece of work of a task that has a liveness. A simulation puts the tasks in a fixed
 	// order with it. It may be nil.
 	Hold func(task string)
@@ -115,6 +119,7 @@ type Settings struct {
 	KeyFile          string                                         // read by Key; "": the file named in corosync.conf
 	Receivers        []alerts.Config                                // Load, Save and Log are set by the agent
 	WantsReceiver    bool                                           // people rely on this agent, so that having no receiver is a finding
+	Accepted         []whatif.Acceptance                            // points of the list of improvements that the user has decided to live with
 }
 
 // Daemon follows one Corosync daemon, real (corosync/ctl) or simulated (corosync/sim).

@@ -40,7 +40,7 @@ func TestEveryTask(t *testing.T) {
 		n.Config.OnProxmox, n.Config.Host = true, dropping(time.Now())
 		n.Config.Host.Space = func() (host.Space, error) { return host.Space{Size: 1 << 36, Free: 1 << 35, ForRoot: 1 << 35}, nil }
 		n.Config.Host.Touch = func(string, bool) {}
-		n.Config.SkipTolerance = false
+		n.Config.SkipTolerance, n.Config.SkipImprovements = false, false
 		n.Config.Ceph = func(context.Context) proxmox.CephData { return proxmox.CephData{} }
 	}, func(w *world) {
 		first := w.agent(1)

@@ -144,6 +144,15 @@ func (v snapshot) incidents() Incidents {
 }
 
 // month returns the last 30 days.
+// Month returns the summary of the last 30 days.
+func (k *Keeper) Month(ctx context.Context) (*month.Month, error) {
+	v, err := k.view(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return v.month()
+}
+
 func (v snapshot) month() (*month.Month, error) { return month.Make(v.monthInput()) }
 
 func (v snapshot) monthInput() month.Input {

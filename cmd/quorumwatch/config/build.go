@@ -38,6 +38,7 @@ func (m *merged) build() Config {
 		Sites:        m.buildSites(),
 		StorageSites: m.buildStorageSites(),
 		DeviceSite:   m.buildDeviceSite(),
+		Accepted:     m.buildAccepted(),
 		Login:        m.buildLogin(),
 		Clusters:     m.buildClusters(),
 		UsuallyOff:   m.viper.GetStringSlice("usually_off"),

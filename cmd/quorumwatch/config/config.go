@@ -9,6 +9,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/heartbeat"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
 	"github.com/quorumwatch/quorumwatch/proxmox/api"
 )
@@ -32,11 +33,15 @@ type Config struct {
 	Trace        Trace
 	Alerts       Alerts
 	Reports      Reports
-	Login        agentapi.Login // how commands log in to agents
-	Clusters     []Cluster
-	Overrides    []string  // a sentence for each key of the shared file that this node sets itself
-	Flaws        []error   // Problems that make only some messages fail, so that an agent starts despite them
-	Settings     []Setting // every key with its effective value and origin, in the order of the example
+
+	// Accepted has the points of check that the user has decided to live with.
+	Accepted []whatif.Acceptance
+
+	Login     agentapi.Login // how commands log in to agents
+	Clusters  []Cluster
+	Overrides []string  // a sentence for each key of the shared file that this node sets itself
+	Flaws     []error   // Problems that make only some messages fail, so that an agent starts despite them
+	Settings  []Setting // every key with its effective value and origin, in the order of the example
 }
 
 // DefaultPath is the file that is read by default. It need not exist.

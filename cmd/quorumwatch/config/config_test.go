@@ -244,7 +244,7 @@ func TestMistakes(t *testing.T) {
 		"alerts:\n  receivers:\n  - {type: webhook, url: http://h, headers: [{name: a b, value: x}]}\n": `f.yaml:3: alerts.receivers[0]: webhook: headers[0]: name: not a header name | `,
 		"alerts:\n  receivers:\n  - {type: ntfy, url: http://h}\n  - {type: ntfy, url: http://i}\n":     `f.yaml:4: alerts.receivers[1].name: two receivers are named "ntfy" | give each a unique name`,
 		"alerts:\n  repeat_interval: 10s\n":                                                             `f.yaml:2: alerts.repeat_interval: 10s is out of range: 1m to 168h, or 0: never | `,
-		"a: &x 1\nb: *x\n":                                                                              "f.yaml:1: a: unknown key | known here: agent, alerts, clusters, corosync, failing_loss_percent, log, probe, proxmox, reports, sites, state_dir, targets, trace, unusual_delay, usually_off, web\nf.yaml:2: b: unknown key | known here: agent, alerts, clusters, corosync, failing_loss_percent, log, probe, proxmox, reports, sites, state_dir, targets, trace, unusual_delay, usually_off, web",
+		"a: &x 1\nb: *x\n":                                                                              "f.yaml:1: a: unknown key | known here: accepted, agent, alerts, clusters, corosync, failing_loss_percent, log, probe, proxmox, reports, sites, state_dir, targets, trace, unusual_delay, usually_off, web\nf.yaml:2: b: unknown key | known here: agent, alerts, clusters, corosync, failing_loss_percent, log, probe, proxmox, reports, sites, state_dir, targets, trace, unusual_delay, usually_off, web",
 		"probe:\n  port: &x 1\n":                                                                        `f.yaml:2: probe.port: anchors and aliases are not supported | write the value itself`,
 		"probe:\n\tport: 1\n":                                                                           `f.yaml:2: not YAML: the line is indented with a tab | indent with spaces`,
 		"probe: {port: 1\n":                                                                             `f.yaml:1: not YAML: did not find expected ',' or '}' | 'quorumwatch config example' prints a file to start from`,
@@ -477,6 +477,10 @@ func TestExample(t *testing.T) {
 	if uncommented.DeviceSite != "basement" {
 		t.Errorf("the site of the QDevice is %q", uncommented.DeviceSite)
 	}
+	if got := uncommented.Accepted; len(got) != 1 || got[0].Until != "2030-06-30" {
+		t.Errorf("the acceptances are %v", got)
+	}
+	uncommented.Accepted = nil
 	uncommented.Clusters, uncommented.StorageSites, uncommented.DeviceSite = nil, nil, ""
 	uncommented.Sites, uncommented.Alerts.Receivers = map[string]string{}, []alerts.Config{}
 	if d := cmp.Diff(defaults(), uncommented, ignoreSources()); d != "" {

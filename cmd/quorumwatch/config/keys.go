@@ -109,6 +109,15 @@ func keys() []key {
 		}},
 		{path: "usually_off", kind: nodeNames(), doc: []string{
 			"Nodes that are often off on purpose: names or nodeids. Their missing votes cause no alert"}},
+		{path: "accepted", kind: objects[rawAcceptance](), doc: []string{
+			"Points of 'quorumwatch check' that you accept, each with a reason and its last day (docs/guide/network.md#accept-a-point).",
+			"'quorumwatch check --all' prints the point and its level. It returns if its level rises. Alerts are not affected.",
+		}, sample: []string{
+			"- point: links",
+			"  level: 4",
+			"  until: 2030-06-30",
+			"  reason: the second switch is ordered",
+		}},
 		{path: "failing_loss_percent", kind: integer(1, 8, ""), fallback: "1", doc: []string{
 			"Steady packet loss at which one of several links counts as failing, even if Corosync tolerates it",
 			"Below it, status and preflight count the link as a backup link. Loss that causes one token timeout a week always raises an alert."}},

@@ -86,6 +86,7 @@ func (l Local) With(shared Shared) (Config, error) {
 		m.buildSites()
 		m.buildStorageSites()
 		m.buildDeviceSite()
+		m.buildAccepted()
 		m.buildClusters()
 		m.buildReceivers(0)
 	}

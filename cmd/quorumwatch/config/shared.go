@@ -65,7 +65,7 @@ func (s Shared) receivers() any {
 // shareable reports whether a key may be in the shared file. The others say what an agent reads, runs or serves, so
 // each node decides them for itself.
 func (k key) shareable() bool {
-	ofCluster := k.path == "sites" || k.path == "usually_off" || k.path == "failing_loss_percent" || k.path == "unusual_delay"
+	ofCluster := slices.Contains([]string{"sites", "usually_off", "accepted", "failing_loss_percent", "unusual_delay"}, k.path)
 
 	return ofCluster || strings.HasPrefix(k.path, "alerts.")
 }
@@ -134,7 +134,7 @@ func (m *merged) adopt() {
 		place := fmt.Sprintf("%s:%d", SharedPath, t.lines[k.path])
 		switch own := m.originOf(k.path); {
 		case !k.shareable():
-			hint := "only sites, usually_off, failing_loss_percent, unusual_delay and alerts can be shared; move this key to " + DefaultPath
+			hint := "only sites, usually_off, accepted, failing_loss_percent, unusual_delay and alerts can be shared; move this key to " + DefaultPath
 			m.problems = append(m.problems, problem(hint, "this key cannot be shared").at(place, k.path))
 		case own != "default":
 			m.overrides = append(m.overrides, fmt.Sprintf("%s: this node uses %s, and not %s", k.path, own, place))

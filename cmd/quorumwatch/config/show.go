@@ -20,6 +20,8 @@ func (m *merged) settings() []Setting {
 		switch k.path {
 		case "sites":
 			s.Value = flow(listOf[rawSite](m, k.path))
+		case "accepted":
+			s.Value = flow(listOf[rawAcceptance](m, k.path))
 		case "alerts.receivers":
 			s.Value = flow(masked(listOf[rawReceiver](m, k.path)))
 		case "clusters":

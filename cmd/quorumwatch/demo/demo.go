@@ -146,7 +146,7 @@ func (d *Demo) configure(n *simulation.Node) {
 	c.Software, c.StateDir, c.Settings.Sites = d.config.Software, d.stateDir(n.Node), d.stage.sites
 	c.Settings.DeviceSite = "c" // Only the scenes with a QDevice use it.
 	n.Prepare = func(c *agent.Config) {
-		c.SkipTolerance = n != d.shown
+		c.SkipTolerance, c.SkipImprovements = n != d.shown, n != d.shown
 		files := pmxcfs.New(d.cluster.Proxmox.Host(n.ID))
 		c.Proxmox = n.Follow(&pve{files, d.cluster.Conf().Nodes, &d.stage})
 	}

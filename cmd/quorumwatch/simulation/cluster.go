@@ -155,7 +155,7 @@ func (c *Cluster) addNode(of corosync.Node) error {
 	daemon := c.Driver.Daemon(n.ID)
 	n.daemon = &stallingDaemon{Daemon: daemon, node: n}
 	n.Config = agent.Config{
-		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true, Hold: n.TakeTurn,
+		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true, SkipImprovements: true, Hold: n.TakeTurn,
 		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
 		ReadConf:   func() (string, []byte, error) { return c.config.ConfFile, []byte(c.Text()), nil },
 		Probe: agent.Probe{

@@ -92,10 +92,7 @@ func (l Loader) FromAgent(ctx context.Context, agent *agentapi.Agent) (whatif.Cl
 // the trace with the nodeids of that cluster.
 func (l Loader) FromTrace(t *trace.Trace) (c whatif.Cluster, adopted *trace.Trace, err error) {
 	l.Libknet = cmp.Or(l.Libknet, t.Libknet)
-	sites := map[string]string{}
-	for _, n := range t.Nodes {
-		sites[fmt.Sprint(n.ID)] = n.Site
-	}
+	sites := whatif.SitesOf(t)
 
 	switch {
 	case l.File != "":
@@ -109,12 +106,6 @@ func (l Loader) FromTrace(t *trace.Trace) (c whatif.Cluster, adopted *trace.Trac
 		return c, nil, err
 	}
 
-	// The agents judge packets that were only held up as late. As lost ones, they would rule out the setting that the agents propose.
-	t = c.Adopt(t).WithHeldPackets(c.Timeouts.Token)
-	guests := map[string]int{}
-	for _, n := range t.Nodes {
-		guests[c.Name(n.ID)] = n.Guests
-	}
-	c.Cluster = c.WithGuests(guests)
+	c, t = c.On(t)
 	return c, t, nil
 }

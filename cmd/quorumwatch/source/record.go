@@ -2,24 +2,19 @@ package source
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
-	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/joblimit"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
-	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/checker/whatif/present"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/input"
-	"github.com/quorumwatch/quorumwatch/probe/size"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
@@ -36,62 +31,31 @@ func (rec Record) Measured(ctx context.Context, l Loader, healthy bool) (in what
 	if len(t.Config) == 0 {
 		return in, status, input.WithHint(fmt.Errorf("%s: the agent has no valid corosync.conf", agent), "the agent's log has the reason")
 	}
-	in = whatif.Measured{At: time.Now(), Source: "the agent at " + agent.String(), Local: r.Node.ID, Pause: max(r.Host.Pause, r.Host.WorstPause).Duration()}
-
-	// Only the report has the sites that the agent has detected, or has from Proxmox VE.
-	sites := present.Sites(r)
-	for i, n := range t.Nodes {
-		t.Nodes[i].Site = cmp.Or(sites[fmt.Sprint(n.ID)], n.Site)
-	}
-	in.OfAgent = true
-
-	if in.Cluster, in.Trace, err = l.FromTrace(t); err != nil {
+	cluster, t, err := l.FromTrace(present.WithSites(t, r))
+	if err != nil {
 		return in, status, err
 	}
-	if r.HA != nil {
-		in.HA = r.HA.State
-	}
+
+	in = present.Measured(cluster, t, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
+	in.At, in.Source = time.Now(), "the agent at "+agent.String()
 	if status.Reason = r.Corosync.Reason; r.Corosync.Fresh {
 		status.Daemon = corosync.DaemonRunning
 	}
-	if present.Describes(r, in.Cluster.Conf) {
-		StartFrom(&in, present.Evidence{Healthy: healthy, Report: r, AgentNow: rec.Reading.At})
+	if !bytes.Equal(cluster.Text, t.Config) {
+		return in, status, nil
 	}
-	if bytes.Equal(in.Cluster.Text, t.Config) {
-		rec.addPast(ctx, &in)
 
-		var unknown []string
-		in.Jobs, unknown = JobLimits(ctx, agent, r)
-		in.Missing = append(in.Missing, unknown...)
-		in.Advisories = advisories(r)
-		if !healthy {
-			in.Critical = r.CriticalFinding()
-		}
+	rec.addPast(ctx, &in)
 
-		if s := r.Standing; s != nil && s.State == checker.NotSafe && !healthy {
-			in.Danger = s.Reason.String()
-		}
+	var unknown []string
+	in.Jobs, unknown = JobLimits(ctx, agent, r)
+	in.Missing = append(in.Missing, unknown...)
 
-		in.Fault = view.Mitigable(r)
-		if view.Tolerates(r) {
-			in.Tolerated = view.FaultTexts(view.Tolerated(r))
-		}
+	if r.Improvements != nil {
+		in.Acceptances = r.Improvements.Acceptances()
 	}
-	for i := range r.Paths {
-		if p := &r.Paths[i]; p.Full.Bytes > 0 {
-			in.Full = append(in.Full, whatif.FullSize{
-				Node: p.Peer.ID, Link: p.Link, Bytes: p.Full.Bytes + size.Headers(p.Remote), Error: p.Full.Error,
-				Last: 10 * time.Second, Sent: p.Full.Sent, Received: p.Full.Received,
-			})
-		}
-	}
-	in.Linted, _ = corosync.Parse("corosync.conf", bytes.NewReader(t.Config)) // the agent records only a valid file
-	for _, rule := range lint.Rules() {
-		for i := range r.Findings {
-			if x := &r.Findings[i]; x.Code == rule.Code {
-				in.Findings = append(in.Findings, *x)
-			}
-		}
+	if !healthy && len(l.Sites) == 0 && in.Danger == "" { // Otherwise the agent has answered another question.
+		in.Listed = r.Improvements
 	}
 	return in, status, nil
 }
@@ -110,16 +74,6 @@ func JobLimits(ctx context.Context, agent *agentapi.Agent, r *checker.Report) (l
 	return joblimit.Find(r, &facts)
 }
 
-// advisories returns the findings that ask for a change, and are neither those of lint nor a part of an incident.
-func advisories(r *checker.Report) []checker.Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(f checker.Finding) bool {
-		ofLint := f.Code == lint.CodeMistake || slices.ContainsFunc(lint.Rules(), func(rule lint.Rule) bool { return rule.Code == f.Code })
-		matters := f.Serious() || slices.Contains([]string{checker.CodeNoReceiver, checker.CodeUnconfirmed, checker.CodeAgentStopped, checker.CodeLowReserve}, f.Code)
-
-		return ofLint || f.Incident != "" || !matters
-	})
-}
-
 // addPast adds what the agent remembers from before its record.
 func (rec Record) addPast(ctx context.Context, in *whatif.Measured) {
 	var m month.Month
@@ -129,15 +83,4 @@ func (rec Record) addPast(ctx context.Context, in *whatif.Measured) {
 	}
 
 	in.PastTrouble = m.LastWeek()
-}
-
-// StartFrom makes the failures of a measurement start from the state that the evidence shows. If it shows none, the answer says
-// that it assumes a healthy cluster.
-func StartFrom(in *whatif.Measured, e present.Evidence) {
-	started, _ := present.Input(in.Cluster, e)
-	started.Cluster.Ceph = nil // check judges the network; plan judges Ceph.
-
-	in.Cluster = started.Cluster
-	in.Armed = started.Armed
-	in.Observer = started.Observer
 }

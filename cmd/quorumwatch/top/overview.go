@@ -149,18 +149,46 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 	}
 	part(func() { x.paths(p.report, p.paths, e.paths) })
 
+	if !e.details && x.selected == 0 {
+		return
+	}
+	if list := p.view.Improvements; list != nil {
+		part(func() { x.improvements(list) })
+	}
+
 	alarm := p.report.Standing != nil && p.report.Standing.State == checker.NotSafe
-	if hints := p.view.Hints; len(hints) > 0 && !alarm && (e.details || x.selected > 0) {
+	if hints := p.view.Hints; len(hints) > 0 && !alarm {
 		part(func() {
-			x.add("", "To improve (`quorumwatch check` has the steps)")
+			x.add("", "Minor findings")
 			for i := range hints {
-				hint := hints[i]
-				if best := p.view.Best; best != nil && best.Key == hint.Key {
-					hint.Todo = checker.Wording{Steps: []checker.Step{{Text: hint.Advice}}}
-				}
-				x.trouble(p.report.At, &hint, true, extent{})
+				x.trouble(p.report.At, &hints[i], true, extent{})
 			}
 		})
+	}
+}
+
+// improvements writes the points of check. Only the first has its step.
+func (x *screen) improvements(list *view.Improvements) {
+	x.add("", "To improve: %s (`quorumwatch check` has the steps)", list.Counts)
+
+	for k, p := range list.Open {
+		label := fmt.Sprintf("%2d. ", k+1)
+		if p.Question {
+			label = " ?  "
+		}
+		if !x.matches(p.Text) {
+			continue
+		}
+
+		x.hang("", label, strings.TrimSpace(p.Text+" "+p.Acceptance))
+		if k == 0 {
+			x.wrap("", "      ", strings.TrimSpace(p.Step+" "+p.Command))
+		}
+	}
+	for _, p := range list.Accepted {
+		if x.matches(p.Text) {
+			x.hang("", " -  ", p.Text+" "+p.Acceptance)
+		}
 	}
 }
 

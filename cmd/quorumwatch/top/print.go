@@ -68,9 +68,8 @@ func (x *screen) brief(p *firstPage, e extent) {
 	}
 
 	x.add("", "")
-	if len(v.Hints) > 0 && v.Headline.State != checker.NotSafe {
-		// check also examines the record and the jobs, so a count of the hints would not be the one that it prints.
-		x.add("", "What to improve: quorumwatch check")
+	if list := v.Improvements; list != nil {
+		x.add("", "To improve: %s (quorumwatch check)", list.Counts)
 	}
 	x.add("", "More: quorumwatch status --all")
 }
