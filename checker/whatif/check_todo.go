@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strconv"
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -224,14 +225,23 @@ func (c *check) levelOfCode(found []finding.Finding, code string) (level int) {
 		case f.Code != code:
 		case f.Severity >= incident.Critical:
 			return 0
-		case f.Serious():
-			level += 10 + len(f.Details)
 		default:
-			level += 1 + len(f.Details)
+			level += FindingLevel(&f)
 		}
 	}
 
 	return level
+}
+
+// FindingLevel returns what a finding adds to the Level of its point. It rises with the severity, with each detail, and with
+// each guest that could not restart after a failure.
+func FindingLevel(f *finding.Finding) int {
+	stranded, _ := strconv.Atoi(f.Evidence.Strings()["stranded"]) // Most findings have none.
+	if f.Serious() {
+		return 10 + len(f.Details) + stranded
+	}
+
+	return 1 + len(f.Details) + stranded
 }
 
 func (c *check) sitesTodo() []Todo {

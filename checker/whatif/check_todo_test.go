@@ -53,6 +53,9 @@ func TestTodoOrder(t *testing.T) {
 	if want := "backup, vote layout, links, replication, bond-lacp-slow, no-receiver, tail RTT"; names != want {
 		t.Errorf("got  %s\nwant %s\n%+v", names, want, r.Check.Todo)
 	}
+	if got := r.Check.Accepted; len(got) != 1 || got[0].Acceptance.Reason != "no other port" {
+		t.Errorf("the acknowledged finding is not listed as accepted: %+v", got)
+	}
 }
 
 // TestSitesAreAsked: without sites, a good answer keeps its exit status, but reads as a question.

@@ -150,7 +150,7 @@ func (t Todo) AcceptanceText() string {
 	case t.Lapse == Worsened:
 		return fmt.Sprintf("this was accepted at level %d%s, but has worsened to level %d", a.Level, reason, t.Level)
 	case t.Lapse == Expired:
-		return "this was accepted until " + a.Until + reason + ", which has passed"
+		return "the acceptance" + reason + " expired after " + a.Until
 	case a.Until == "":
 		return "acknowledged until it ends or gets worse" + reason
 	}

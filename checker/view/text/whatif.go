@@ -69,8 +69,8 @@ func (a *answerWriter) settings() {
 	a.record()
 	a.downtimes()
 	a.cluster()
-	if a.Guests > 0 {
-		a.Wrap("traffic", labels, "simulated for "+format.Count(a.Guests, "running guest"))
+	for _, fact := range a.traffic() {
+		a.Wrap(fact.label, labels, fact.text)
 	}
 
 	a.check()
@@ -165,6 +165,26 @@ func (a *answerWriter) cluster() {
 	if comparison := a.Comparison(); comparison != "" && a.isPlan() {
 		a.Wrap("effect", labels, comparison)
 	}
+}
+
+// traffic says for how many guests the traffic was simulated, if that is known.
+func (a *answerWriter) traffic() []labelled {
+	if a.Guests == 0 {
+		return nil
+	}
+	return []labelled{{"traffic", "simulated for " + format.Count(a.Guests, "running guest")}}
+}
+
+// Basis returns the rows that say what an answer of plan is about, and its notes. Each has a label and a text.
+func Basis(r *whatif.Report) (rows [][2]string) {
+	a := &answerWriter{Report: r}
+	for _, fact := range slices.Concat(a.clusterFacts(), a.traffic()) {
+		rows = append(rows, [2]string{fact.label, fact.text})
+	}
+	for _, note := range slices.Concat(r.Notes, r.Last().Notes) {
+		rows = append(rows, [2]string{"note", note})
+	}
+	return rows
 }
 
 // clusterFacts returns the changes, the layout and the assumptions.
@@ -445,7 +465,26 @@ func (a *answerWriter) failures() {
 
 // doubleFailures lists the failures that take two links, and the pairs of failures that are worse together.
 func (a *answerWriter) doubleFailures(double []whatif.Failure, column int) {
-	all := a.Last().Failures
+	pairs := FailurePairs(a.Report, a.all)
+	if len(pairs)+len(double) > 0 {
+		a.Line("\nDOUBLE FAILURES that are worse than either failure alone")
+	}
+	for _, same := range whatif.Alike(double) {
+		names := make([]string, len(same))
+		for k := range same {
+			names[k] = same[k].Name
+		}
+		a.Wrap("  all links between two sites", column, failureText(&same[0])+" ("+strings.Join(names, ", ")+")")
+	}
+	for _, row := range pairs {
+		a.Wrap("  "+row[0], column, row[1])
+	}
+}
+
+// FailurePairs returns the rows about two failures that are worse together, with the last setting: their kinds, and the result.
+// With each, a row names all of its pairs.
+func FailurePairs(r *whatif.Report, each bool) (rows [][2]string) {
+	all := r.Last().Failures
 
 	type pair struct {
 		impact whatif.Impact
@@ -468,16 +507,6 @@ func (a *answerWriter) doubleFailures(double []whatif.Failure, column int) {
 			}
 		}
 	}
-	if len(cases)+len(double) > 0 {
-		a.Line("\nDOUBLE FAILURES that are worse than either failure alone")
-	}
-	for _, same := range whatif.Alike(double) {
-		names := make([]string, len(same))
-		for k := range same {
-			names[k] = same[k].Name
-		}
-		a.Wrap("  all links between two sites", column, failureText(&same[0])+" ("+strings.Join(names, ", ")+")")
-	}
 	words := map[whatif.Impact]string{
 		whatif.Partial: "some nodes will lose quorum", whatif.Unstable: "the membership will keep changing", whatif.Stopped: "the cluster will lose quorum",
 		whatif.SplitBrain: "both sides will keep quorum (split brain)",
@@ -486,13 +515,14 @@ func (a *answerWriter) doubleFailures(double []whatif.Failure, column int) {
 	for _, p := range slices.SortedFunc(maps.Keys(cases), worstFirst) {
 		names := slices.Sorted(slices.Values(cases[p]))
 		text := words[p.impact] + ": " + names[0]
-		if a.all {
+		if each {
 			text = words[p.impact] + ": " + strings.Join(names, "; ")
 		} else if len(names) > 1 {
 			text += fmt.Sprintf(", and %d more", len(names)-1)
 		}
-		a.Wrap("  "+p.kinds, column, text)
+		rows = append(rows, [2]string{p.kinds, text})
 	}
+	return rows
 }
 
 // failureText returns the result of a failure, and that in the healthy cluster if the present state makes it worse.

@@ -14,7 +14,8 @@ import (
 // row has the results of some failures that plan groups, for each setting.
 type row struct {
 	Failures []failureLink
-	Double   bool // They take the failure of several links.
+	Name     string // It replaces Failures if these are the paths between nodes, of which there can be hundreds.
+	Double   bool   // They take the failure of several links.
 	Current  bool
 	Mark     view.Mark // of the last setting
 	Cells    []cell
@@ -39,7 +40,7 @@ type cell struct {
 	Same, SameGuests bool
 }
 
-// Rows returns the table of all failures except those of single paths, the worst first.
+// Rows returns the table of all failures, the worst first.
 func (q question) Rows() []row {
 	if q.answer == nil {
 		return nil
@@ -48,11 +49,9 @@ func (q question) Rows() []row {
 	last := q.answer.Last()
 	var rows, double []row
 	for _, group := range whatif.Alike(last.Failures) {
-		switch {
-		case group[0].Kind == whatif.PathOnLink:
-		case last.TakesTwo(&group[0]):
+		if last.TakesTwo(&group[0]) {
 			double = append(double, q.rowsOf(group)...)
-		default:
+		} else {
 			rows = append(rows, q.rowsOf(group)...)
 		}
 	}
@@ -91,6 +90,9 @@ func (q question) rowOf(alike []whatif.Failure) row {
 	for _, f := range alike {
 		names = append(names, f.Name)
 		r.Failures = append(r.Failures, failureLink{f.Name, q.Query(f.Name)})
+	}
+	if alike[0].Kind == whatif.PathOnLink {
+		r.Name, r.Failures = whatif.NameOf(alike, q.answer.Last().Failures), nil
 	}
 	r.Current = slices.Contains(names, q.Fail)
 

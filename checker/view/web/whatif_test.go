@@ -38,6 +38,8 @@ func TestWhatIf(t *testing.T) {
 		"fail=node+a1&token=15000":     {"But a failure would stall the cluster for", "The change adds a weak point: a long stall after a failure."},
 		"fail=node+a1&token=30000":     {"even the nodes that keep quorum may be fenced", "<b>New:</b> A failure would stall", "; but a failure would stall"},
 		"token=%3Cscript%3E":           {"&lt;script&gt;&#34; is not a number"},
+		"try=--qdevice+HOST":           {"You are trying the recommended change", "The change fixes weak points: site a, site b", `href="whatif?fail=site&#43;b&amp;try=--qdevice&#43;HOST"`},
+		"try=--add-node+x":             {"There is no answer.", "is not recommended"},
 		"token=5":                      {"choose longer timers"},
 		"fail=site+nowhere":            {"CHANGE. The cluster has weak points."},
 	} {

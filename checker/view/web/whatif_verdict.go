@@ -20,6 +20,8 @@ type planVerdict struct {
 	Title   string
 	Reserve *lowReserve // nil if each reserve holds, or the failure is the selected one
 	Command string      // gives the same answer
+
+	Question *question
 }
 
 // lowReserve is the failure with the weakest reserve. plan does not examine the guests.
@@ -36,7 +38,7 @@ func (q question) Verdict() *planVerdict {
 	}
 
 	last := q.answer.Last()
-	v := &planVerdict{Report: q.answer, Reserve: q.lowReserve(), Command: "quorumwatch plan"}
+	v := &planVerdict{Report: q.answer, Reserve: q.lowReserve(), Command: "quorumwatch plan", Question: &q}
 
 	subject := "The cluster"
 	if len(q.answer.Settings) > 1 {
@@ -102,6 +104,12 @@ func (v *planVerdict) Figures() (rows []figure) {
 
 	return rows
 }
+
+// Basis returns the rows of plan that say what the answer is about.
+func (v *planVerdict) Basis() [][2]string { return text.Basis(v.Report) }
+
+// Pairs returns the rows of plan about two failures that are worse together.
+func (v *planVerdict) Pairs() [][2]string { return text.FailurePairs(v.Report, false) }
 
 // Planned returns the query that asks preflight about the selected failure, or "" if there is none.
 func (q question) Planned() template.URL {

@@ -153,7 +153,7 @@ func Gist(r *checker.Report) string {
 	}
 	for i := range r.Findings {
 		if f := &r.Findings[i]; isAdvisory(f) || isOfLint(f.Code) {
-			gist = fmt.Append(gist, f.Key, f.Severity, len(f.Details), f.Acknowledged)
+			gist = fmt.Append(gist, f.Key, f.Severity, whatif.FindingLevel(f), f.Acknowledged)
 		}
 	}
 

@@ -56,8 +56,13 @@ func Unapplied(r *checker.Report, conf *corosync.Config) (u whatif.Unapplied) {
 	return u
 }
 
-// RoundTrips returns the median round trip of each line that an agent has measured, in the form of --rtt.
-func RoundTrips(c *whatif.Cluster, r *checker.Report) (texts []string) {
+// RoundTrips returns the median round trip of each line that an agent has measured, in the form of --rtt. It returns nil
+// for a question whose changes may remove a measured link or site.
+func RoundTrips(c *whatif.Cluster, r *checker.Report, changes whatif.Changes) (texts []string) {
+	if changes.Links != 0 || len(changes.Remove) > 0 {
+		return nil
+	}
+
 	lines := map[string][]time.Duration{}
 	add := func(from, to uint32, link int, state checker.PathState, rtt checker.Seconds) {
 		if c.Index(from) < 0 || c.Index(to) < 0 || c.LinkIndex(link) < 0 || state != checker.PathUp && state != checker.PathDegraded {

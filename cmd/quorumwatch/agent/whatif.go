@@ -43,13 +43,19 @@ func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Re
 		return nil, err
 	}
 
-	in.Failures, in.Propose = true, true
+	in.Failures, in.Propose, in.Recommend = true, true, true
 	in.Findings = r.Findings
-	in.Network.RTT = present.RoundTrips(&in.Cluster, r)
+	in.Network.RTT = present.RoundTrips(&in.Cluster, r, change)
 	in.Checkpoint = func() error { return server.Yield(ctx) }
 	if change.String() != "" {
 		in.Changes = []whatif.Changes{change}
 	}
 
-	return whatif.Judge(in)
+	answer, err := whatif.Judge(in)
+	if err != nil {
+		return nil, err
+	}
+	answer.Notes = append(answer.Notes, present.Unknown(r)...)
+
+	return answer, nil
 }

@@ -114,7 +114,7 @@ func keys() []key {
 			"'quorumwatch check --all' prints the point and its level. It returns if its level rises. Alerts are not affected.",
 		}, sample: []string{
 			"- point: links",
-			"  level: 4",
+			"  level: 5",
 			"  until: 2030-06-30",
 			"  reason: the second switch is ordered",
 		}},

@@ -18,7 +18,7 @@ import (
 )
 
 // TestAgreement lets the oracle of agreement watch each demo, also with starved agents. A seed fixes each run, so testdata has
-// the subjects of its notifications and every breach of a rule.
+// the subjects of its notifications and every breach of a rule. It also compares the list of improvements in all views.
 func TestAgreement(t *testing.T) {
 	tier.Nightly(t)
 	tier.NoRace(t)
@@ -49,6 +49,9 @@ func TestAgreement(t *testing.T) {
 // watchAgreement plays a tour to its last step, and half a minute more; or a script once. course has a line for each
 // notification.
 func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result, course string) {
+	var lists listWatch
+	defer lists.compare(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		order := turns.Start(t)
 		c.Turn = order.Take
@@ -82,6 +85,7 @@ func watchAgreement(t *testing.T, c Config, starved bool) (result agree.Result, 
 			time.Sleep(agree.Tick)
 			order.Settle()
 			oracle.Look(inbox.Sent())
+			lists.look(d)
 
 			if tour := d.tour(); tour != nil && int(tour.present.Load()) < len(tour.steps)-1 {
 				end = time.Since(d.cluster.Start) + 30*time.Second

@@ -16,6 +16,9 @@ func TestNights(t *testing.T) {
 
 	const warned, fenced, advised, disarmed = 1, 2, 4, 5
 
+	var lists listWatch
+	defer lists.compare(t)
+
 	withDemo(t, Config{Night: true}, func(t *testing.T, d *Demo) {
 		tour := d.tour()
 		time.Sleep(time.Second / 2) // The agents make their first reports.
@@ -28,6 +31,7 @@ func TestNights(t *testing.T) {
 			for ; int(tour.present.Load()) == n; time.Sleep(time.Second) {
 				off = off || d.hasFenced()
 				status = statusOf(t, d.Report())
+				lists.look(d)
 			}
 
 			took, sent := time.Since(begun), d.Messages()[before:]

@@ -77,8 +77,8 @@ func (p *Plan) Input(ctx context.Context) (whatif.Input, error) {
 	}
 
 	in.Network = p.Network
-	if r := p.reading.Report; r != nil && len(in.Network.RTT) == 0 && p.Changes.Links == 0 && len(p.Changes.Remove) == 0 {
-		in.Network.RTT = present.RoundTrips(c, r)
+	if r := p.reading.Report; r != nil && len(in.Network.RTT) == 0 {
+		in.Network.RTT = present.RoundTrips(c, r, p.Changes)
 	}
 
 	for _, text := range p.Down {

@@ -159,7 +159,7 @@ func (x *screen) drawFirstPage(p *firstPage, e extent) {
 	alarm := p.report.Standing != nil && p.report.Standing.State == checker.NotSafe
 	if hints := p.view.Hints; len(hints) > 0 && !alarm {
 		part(func() {
-			x.add("", "Minor findings")
+			x.add("", "Other findings")
 			for i := range hints {
 				x.trouble(p.report.At, &hints[i], true, extent{})
 			}
