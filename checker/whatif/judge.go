@@ -60,6 +60,9 @@ type Input struct {
 	// Recommend asks for the Tolerance of each setting.
 	Recommend bool
 
+	// RecallLoss may return the tolerated loss of a cluster from an earlier question, because find takes up to a second. It may be nil.
+	RecallLoss func(c *Cluster, find func() float64) float64
+
 	// WithoutDowntimes leaves out the stalls that last longer than the token, as Propose always does.
 	WithoutDowntimes bool
 

@@ -86,7 +86,15 @@ func (j *judge) findTolerance(s *Setting) error {
 		gap = min(gap, c.Timeouts.SafeGap(l.Timeouts, network.round(c, l.Number)))
 	}
 
-	loss := writes.Tolerance(c.Cluster, func(p trace.Path) time.Duration { return network[p].Delay.Usual })
+	find := func() float64 {
+		return writes.Tolerance(c.Cluster, func(p trace.Path) time.Duration { return network[p].Delay.Usual })
+	}
+	var loss float64
+	if j.RecallLoss != nil {
+		loss = j.RecallLoss(c, find)
+	} else {
+		loss = find()
+	}
 	s.Tolerance = &Tolerance{Loss: loss, Gap: format.Seconds(gap.Round(10 * time.Millisecond))}
 
 	return j.checkpoint()

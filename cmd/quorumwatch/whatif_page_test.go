@@ -19,7 +19,7 @@ var tryLink = regexp.MustCompile(`href="(whatif\?[^"]*)">Try it`)
 
 // TestPageHasRowsOfPlan asks one agent through its page and through plan, also for the change that both recommend.
 func TestPageHasRowsOfPlan(t *testing.T) {
-	tier.Long(t)
+	tier.Nightly(t)
 
 	playDemo(t, func(agent virtualDemo) {
 		server := httptest.NewServer(agent)

@@ -3,6 +3,8 @@ package agent
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
@@ -17,6 +19,35 @@ type adviser struct {
 	reports *latestReport
 	daemon  Daemon
 	pve     func() proxmox.Snapshot
+	losses  toleratedLosses
+}
+
+// toleratedLosses remembers the tolerated packet loss of the clusters in recent questions. The page repeats its question
+// every five seconds, and that figure costs several times as much as the rest of the answer.
+type toleratedLosses struct {
+	mu    sync.Mutex
+	since time.Time
+	found map[string]float64
+}
+
+const (
+	lossesHold = 5 * time.Minute // The latencies may have changed by then.
+	mostLosses = 16
+)
+
+// recall returns the loss of the cluster with a key. It calls find if that is not known.
+func (l *toleratedLosses) recall(key string, find func() float64) float64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if time.Since(l.since) >= lossesHold || len(l.found) >= mostLosses {
+		l.since, l.found = time.Now(), map[string]float64{}
+	}
+	if _, known := l.found[key]; !known {
+		l.found[key] = find()
+	}
+
+	return l.found[key]
 }
 
 func newAdviser(plans func() *plan, reports *latestReport, daemon Daemon, pve func() proxmox.Snapshot) *adviser {
@@ -47,6 +78,9 @@ func (a *adviser) whatIf(ctx context.Context, change whatif.Changes) (*whatif.Re
 	in.Findings = r.Findings
 	in.Network.RTT = present.RoundTrips(&in.Cluster, r, change)
 	in.Checkpoint = func() error { return server.Yield(ctx) }
+	in.RecallLoss = func(c *whatif.Cluster, find func() float64) float64 {
+		return a.losses.recall(fmt.Sprint(string(c.Text), c.Nodes, len(in.Network.RTT)), find)
+	}
 	if change.String() != "" {
 		in.Changes = []whatif.Changes{change}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/source"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/top"
+	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
 
 // frozenAgent has the answers of the shown agent at one instant, by path, so that check can ask it outside of virtual time.
@@ -159,6 +160,8 @@ func (f frozenAgent) compareLists(t *testing.T) {
 
 // TestAcceptedPoints follows the list of a healthy cluster from the start of its agent until the list is empty.
 func TestAcceptedPoints(t *testing.T) {
+	tier.Long(t)
+
 	var frozen frozenAgent
 
 	withDemo(t, Config{Room: true}, func(t *testing.T, d *Demo) {
