@@ -96,6 +96,14 @@ probe:
 # Nodes that are often off on purpose: names or nodeids. Their missing votes cause no alert.
 #usually_off: []
 
+# Points of 'quorumwatch check' that you accept, each with a reason and its last day (docs/guide/network.md#accept-a-point).
+# 'quorumwatch check --all' prints the point and its level. It returns if its level rises. Alerts are not affected.
+#accepted:
+#  - point: links
+#    level: 5
+#    until: 2030-06-30
+#    reason: the second switch is ordered
+
 # Steady packet loss at which one of several links counts as failing, even if Corosync tolerates it.
 # Below it, status and preflight count the link as a backup link. Loss that causes one token timeout a week always raises an alert.
 # Values: 1 to 8.
