@@ -198,6 +198,14 @@ func (c *check) completed() *trace.Trace {
 	return &out
 }
 
+// TooLargeToRepeat reports whether Check would repeat a short record that is so eventful that the copies need tens of megabytes.
+func TooLargeToRepeat(t *trace.Trace) bool {
+	const mostRuns = 50_000 // A run takes eight bytes, and a record of ten seconds is repeated sixty times.
+	first, next := t.Span()
+
+	return t.At(next-first) < shortRecord && t.Runs() > mostRuns
+}
+
 // repeated returns a record of at least this length. A shorter one is repeated, so that it meets many phases of Corosync's timers.
 func repeated(t *trace.Trace, least time.Duration) *trace.Trace {
 	first, next := t.Span()

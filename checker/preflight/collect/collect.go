@@ -13,6 +13,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/probe/nic/netdev"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -23,6 +24,8 @@ type Node struct {
 	History *history.History
 	Proxmox *proxmox.Snapshot // nil: the agent does not follow Proxmox VE
 	Root    fs.FS             // the root directory, for the logs of tasks
+
+	Resolver corosync.Resolver // for the names of nodes and servers; nil: that of this host
 }
 
 // Facts returns the node's facts.
@@ -91,7 +94,7 @@ func (n Node) hosts(ctx context.Context) map[string]netip.Addr {
 			addresses[i] = member.IP
 		}
 		if !addresses[i].IsValid() {
-			lookups.Go(func() { addresses[i] = lookUp(ctx, node.Name) })
+			lookups.Go(func() { addresses[i] = n.lookUp(ctx, node.Name) })
 		}
 	}
 	lookups.Wait()
@@ -107,8 +110,13 @@ func (n Node) hosts(ctx context.Context) map[string]netip.Addr {
 }
 
 // lookUp returns the first address of a name that other nodes can reach, or an invalid one.
-func lookUp(ctx context.Context, name string) netip.Addr {
-	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // The answer says that the address is unknown.
+func (n Node) lookUp(ctx context.Context, name string) netip.Addr {
+	resolver := n.Resolver
+	if resolver == nil {
+		resolver = net.DefaultResolver
+	}
+
+	addresses, _ := resolver.LookupNetIP(ctx, "ip", name) // The answer says that the address is unknown.
 	for _, a := range addresses {
 		if !a.IsLoopback() {
 			return a.Unmap()

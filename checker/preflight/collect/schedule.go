@@ -41,7 +41,7 @@ func (n Node) schedule(ctx context.Context, host *netdev.Snapshot) *migrate.Sche
 			found.Fleecing, found.PBS, found.Node = job.Fleecing, storages[k].Kind == "pbs", job.Node
 			found.WithVMs, found.WithContainers = n.nodesWith(&job, proxmox.VM), n.nodesWith(&job, proxmox.Container)
 			if servers := storages[k].Servers; len(servers) > 0 {
-				found.Via = toward(host, netip.Addr{}, lookUp(ctx, servers[0]))
+				found.Via = toward(host, netip.Addr{}, n.lookUp(ctx, servers[0]))
 			}
 		}
 

@@ -111,7 +111,10 @@ func (a *Agent) views(report func() *checker.Report, measured http.Handler) http
 
 // migrations returns the collector of the facts about migrations and jobs.
 func (a *Agent) migrations(report func() *checker.Report) migrationCollector {
-	return migrationCollector{report: report, history: a.history, proxmox: a.config.Proxmox, rehearsals: a.rehearsals, simulate: a.config.Migration}
+	return migrationCollector{
+		report: report, history: a.history, rehearsals: a.rehearsals,
+		resolver: a.config.Resolver, proxmox: a.config.Proxmox, simulate: a.config.Migration,
+	}
 }
 
 // Document returns the Report, the history and the redacted corosync.conf for sharing.

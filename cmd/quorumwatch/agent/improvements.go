@@ -147,7 +147,7 @@ func (m *improvements) renew(ctx context.Context, liveness *liveness, rep *check
 	}
 
 	record := m.traces.Snapshot(ctx)
-	if record == nil {
+	if record == nil || whatif.TooLargeToRepeat(record) { // The agent's memory is limited, and the record will be longer soon.
 		return false
 	}
 	began = time.Now()

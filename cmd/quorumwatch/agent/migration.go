@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/history"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/collect"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/anonymous"
 )
 
@@ -19,13 +20,14 @@ type migrationCollector struct {
 	report     func() *checker.Report
 	history    *history.History
 	rehearsals *rehearsals
+	resolver   corosync.Resolver
 	proxmox    Proxmox              // nil: this is no node of Proxmox VE
 	simulate   func(*migrate.Facts) // may be nil
 }
 
 // facts returns the facts, and the Report that they belong to.
 func (s migrationCollector) facts(ctx context.Context) (*migrate.Facts, *checker.Report, error) {
-	node := collect.Node{Report: s.report(), History: s.history, Root: os.DirFS("/")}
+	node := collect.Node{Report: s.report(), History: s.history, Root: os.DirFS("/"), Resolver: s.resolver}
 	if node.Report == nil {
 		return nil, nil, errors.New("no report yet: the agent has only just started")
 	}

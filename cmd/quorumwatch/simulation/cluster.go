@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -155,7 +156,7 @@ func (c *Cluster) addNode(of corosync.Node) error {
 	daemon := c.Driver.Daemon(n.ID)
 	n.daemon = &stallingDaemon{Daemon: daemon, node: n}
 	n.Config = agent.Config{
-		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true, SkipImprovements: true, Hold: n.TakeTurn,
+		Hostname: n.Name, Daemon: n.daemon, SkipTolerance: true, SkipImprovements: true, Hold: n.TakeTurn, Resolver: noNameServer{},
 		LocalAddrs: func() ([]netip.Addr, error) { return slices.Clone(own), nil },
 		ReadConf:   func() (string, []byte, error) { return c.config.ConfFile, []byte(c.Text()), nil },
 		Probe: agent.Probe{
@@ -248,4 +249,15 @@ func (c *Cluster) Reload(text string) error {
 		n.RereadConf()
 	}
 	return nil
+}
+
+// noNameServer resolves only addresses, so that a simulated node never asks the name server of this host.
+type noNameServer struct{}
+
+func (noNameServer) LookupNetIP(_ context.Context, _, host string) ([]netip.Addr, error) {
+	if addr, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{addr}, nil
+	}
+
+	return nil, &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
 }
