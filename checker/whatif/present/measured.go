@@ -83,7 +83,7 @@ func addFaults(in *whatif.Measured, r *checker.Report, healthy bool) {
 }
 
 // weakPoints are the agent's own findings that ask for a change although they are not serious. They can be accepted.
-var weakPoints = []string{checker.CodeNoReceiver, checker.CodeUnconfirmed, checker.CodeLowReserve}
+var weakPoints = []string{checker.CodeNoReceiver, checker.CodeUnconfirmed, checker.CodeLowReserve, checker.CodeFirewall}
 
 // isAdvisory reports whether a finding asks for a change, and is neither one of lint nor a part of an incident.
 func isAdvisory(f *checker.Finding) bool {

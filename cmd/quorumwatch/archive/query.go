@@ -143,7 +143,6 @@ func (v snapshot) incidents() Incidents {
 	return all
 }
 
-// month returns the last 30 days.
 // Month returns the summary of the last 30 days.
 func (k *Keeper) Month(ctx context.Context) (*month.Month, error) {
 	v, err := k.view(ctx)
