@@ -167,7 +167,13 @@ func (m *improvements) renew(ctx context.Context, liveness *liveness, rep *check
 }
 
 // compute asks the question that the command check asks about this agent.
-func (m *improvements) compute(ctx context.Context, rep *checker.Report, record *trace.Trace, rest func() error) (*checker.Improvements, error) {
+func (m *improvements) compute(ctx context.Context, rep *checker.Report, record *trace.Trace, rest func() error) (_ *checker.Improvements, err error) {
+	defer func() { // The same record would cause a panic again after each restart, and the agent could then send no alerts.
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("internal error: %v", cause)
+		}
+	}()
+
 	c, err := whatif.ReadCluster("corosync.conf", record.Config, whatif.SitesOf(record), record.Libknet)
 	if err != nil {
 		return nil, err
