@@ -111,6 +111,7 @@ func (l *ledger) complete(now time.Time, m due, before *due, s Input) *due {
 		m.Report.Cluster.Name = *s.Cluster
 	}
 
+	m.Labels, m.RunbookURL = l.config.Labels, l.config.RunbookURL
 	m.Incident, m.Outage = *m.alert.Incident, m.alert.Outage
 	m.Worst, m.Since, m.by = max(m.alert.Worst, m.Severity), m.Incident.Since, e.By
 	if !e.Over {

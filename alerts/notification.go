@@ -24,6 +24,10 @@ type Notification struct {
 	Thread   string            // what Notify returned for the first message about this incident; "": this is the first, or there are no threads
 	Side     []checker.NodeRef // while the cluster is split: the nodes on this side. The other side may send a separate message
 
+	// Labels and RunbookURL are those of the receiver's Config.
+	Labels     Labels
+	RunbookURL string
+
 	// Previous is the severity of the alert that the receiver has open under this Key; OK if there is none.
 	Previous checker.Severity
 

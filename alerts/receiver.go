@@ -35,6 +35,8 @@ type Config struct {
 	SendResolved bool                  // also send the end of incidents
 	Repeat       time.Duration         // after which an open incident is sent again; 0: never
 	Everyone     bool                  // the receiver gets the notifications of all nodes, and combines them; otherwise one agent sends for all
+	Labels       Labels                // added to each notification
+	RunbookURL   string                // of the user's own runbook; "": that of quorumwatch
 	Load         func(v *Memory) error // reads the saved Memory; leaves v unchanged if there is none
 	Save         func(v Memory) error  // saves v across restarts, as JSON
 	Log          zerolog.Logger

@@ -170,6 +170,15 @@ alerts:
   # Values: 250ms to 10s, or 0: the token timeout.
   #cut_after: 0
 
+  # Your own labels for every notification, such as the customer (docs/alerts.md#labels-for-customers).
+  # The label cluster replaces the name of the cluster. An alert that is open keeps its identity if the labels change.
+  #labels:
+  #  customer: acme
+
+  # URL of your own runbook, for the link in notifications; empty: the runbooks of quorumwatch.
+  # {section} is replaced by the name of the section in docs/runbooks.md, such as cut.
+  #runbook_url: ""
+
   # Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never.
   # Its matchers get the type quorumwatch and the severities error (critical), warning and info.
   # Values: auto or never.
@@ -232,7 +241,7 @@ reports:
   # File with the API key of the hub.
   #key_file: ""
 
-# How commands reach an agent behind TLS and a login (docs/remote.md). The agent itself does not use these keys.
+# How commands reach an agent behind TLS and a login (docs/remote.md). An agent uses these keys only to reach the clusters below.
 agent:
   # CA certificates (PEM) of the agents; empty: the system's.
   #ca_file: ""
@@ -249,7 +258,7 @@ agent:
   # Password of that user, or its source: file:/path or env:NAME.
   #password: ""
 
-# Clusters that 'quorumwatch status' shows, one line each; --agent accepts their names (docs/remote.md).
+# Clusters that 'quorumwatch status' shows, and that an agent shows at /clusters; --agent accepts their names (docs/clusters.md).
 # List an agent at each site. A cluster may have the keys of the section agent, which replace those above.
 #clusters:
 #  - name: atlas

@@ -103,16 +103,18 @@ type alert struct {
 	GeneratorURL string `json:"generatorURL,omitempty"` // Alertmanager shows it as the source.
 }
 
-// Notify is Deliver without the Receipt.
+// Notify is Deliver with only the thread of the Receipt.
 func (n *Notifier) Notify(ctx context.Context, note alerts.Notification) (thread string, err error) {
-	_, err = n.Deliver(ctx, note)
-	return "", err
+	receipt, err := n.Deliver(ctx, note)
+	return receipt.Thread, err
 }
 
 // Deliver posts the incident's alert to all instances. It succeeds if at least one accepts the alert, because each
 // notifies people. The end of an incident must also reach every instance that still has the alert, which would
 // otherwise report it as firing again.
 func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alerts.Receipt, error) {
+	thread := keepLabels(&note)
+
 	now := time.Now()
 	errs := make([]error, len(n.instances))
 
@@ -141,9 +143,20 @@ func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alert
 		return alerts.Receipt{}, errors.Join(errs...)
 	}
 	if len(failures) > 0 {
-		return alerts.Receipt{Detail: "not by " + strings.Join(failures, "; ")}, nil
+		return alerts.Receipt{Thread: thread, Detail: "not by " + strings.Join(failures, "; ")}, nil
 	}
-	return alerts.Receipt{}, nil
+	return alerts.Receipt{Thread: thread}, nil
+}
+
+// keepLabels gives a notification the labels with which its alert was opened, and returns them as the thread.
+func keepLabels(note *alerts.Notification) (thread string) {
+	var opened alerts.Labels
+	if json.Unmarshal([]byte(note.Thread), &opened) == nil {
+		note.Labels = opened
+	}
+
+	text, _ := json.Marshal(note.Labels) // A map of strings is always valid.
+	return string(text)
 }
 
 // post sends a notification to one instance, and notes which alert it then has.
@@ -209,6 +222,7 @@ func (n *Notifier) alerts(now time.Time, note alerts.Notification, before, next 
 		if note.Report != nil && note.Report.Cluster.Name != "" {
 			a.Labels["cluster"] = note.Report.Cluster.Name
 		}
+		maps.Copy(a.Labels, note.Labels)
 		if isTest(note) { // a second test would otherwise be the same alert, and notify nobody
 			a.Labels["test"] = note.Since.UTC().Format(time.RFC3339)
 		}

@@ -17,8 +17,11 @@ var addressLike = regexp.MustCompile(`[0-9A-Fa-f]*[.:][0-9A-Fa-f.:]*[0-9A-Fa-f]`
 func WithoutAddresses(text string) string { return Brief(text, nil) }
 
 // Brief replaces every IP address in a text. If a host of the Report has no other name than its address, the end of the
-// address remains, so that the reader knows which host it is. The Report may be nil.
-func Brief(text string, r *checker.Report) string {
+// address remains, so that the reader knows which host it is. The Report may be nil. An address in one of the public texts also
+// remains, because the user has written these for the receiver.
+func Brief(text string, r *checker.Report, public ...string) string {
+	kept := addressLike.FindAllString(strings.Join(public, " "), -1)
+
 	var hosts []netip.Addr
 	if r != nil {
 		for _, n := range r.Cluster.Nodes {
@@ -32,6 +35,10 @@ func Brief(text string, r *checker.Report) string {
 	}
 
 	return addressLike.ReplaceAllStringFunc(text, func(s string) string {
+		if slices.Contains(kept, s) {
+			return s
+		}
+
 		a, err := netip.ParseAddr(s)
 		if err == nil && slices.Contains(hosts, a) {
 			return masked(a, hosts)

@@ -78,10 +78,13 @@ func New(n alerts.Notification, full bool) Message {
 	m := Message{Subject: subject, Lines: shortened(slices.Concat(rest, d.lines)), Runbook: runbook(n), Page: page(n, full)}
 
 	if !full {
-		m.Subject = Brief(m.Subject, n.Report)
+		m.Subject = Brief(m.Subject, n.Report, n.Labels.String())
 		for k := range m.Lines {
 			m.Lines[k].Text = Brief(m.Lines[k].Text, n.Report)
 		}
+	}
+	if len(n.Labels) > 0 {
+		m.Lines = append(m.Lines, Line{Text: "Labels: " + n.Labels.String()})
 	}
 
 	return m
@@ -89,7 +92,7 @@ func New(n alerts.Notification, full bool) Message {
 
 // subject returns the subject with as many clauses as fit, and a line for each other one.
 func (d *draft) subject() (subject string, rest []Line) {
-	subject = fmt.Sprintf("[%s] %s:", d.tag, oneLine(cmp.Or(d.Report.Cluster.Name, d.Report.Node.Name, "cluster")))
+	subject = fmt.Sprintf("[%s] %s:", d.tag, d.origin())
 
 	for k, clause := range d.news {
 		sentence := d.sentence(clause.String())

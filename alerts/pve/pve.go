@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -96,9 +97,12 @@ func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alert
 	calms := note.Clear() || note.Reunited
 	ends := note.Status == alerts.Resolved && !note.Late()
 
+	fields := map[string]string{"type": "quorumwatch"}
+	maps.Copy(fields, note.Labels)
+
 	m := message.New(note, n.full)
 	body, err := json.Marshal(request{
-		Severity: severity(note), Fields: map[string]string{"type": "quorumwatch"},
+		Severity: severity(note), Fields: fields,
 		Data: map[string]string{"subject": m.Subject, "text": m.Text(), "html": m.HTML(), "runbook": m.Runbook},
 		Good: calms || ends, Optional: calms,
 		Mailed: mailed, ReadTimeout: n.readTimeout.Seconds(), SendTimeout: n.sendTimeout.Seconds(),

@@ -305,6 +305,7 @@ func TestRoutes(t *testing.T) {
 func TestContent(t *testing.T) {
 	n := newNode(t, routed("", "chat"), false)
 	over := alertstest.Resolved()
+	over.Labels = alerts.Labels{"customer": "acme"}
 	if _, err := n.Notify(t.Context(), over); err != nil {
 		t.Fatal(err)
 	}
@@ -318,6 +319,9 @@ func TestContent(t *testing.T) {
 	}
 	if sent.Severity != "info" || sent.Template != "quorumwatch" || sent.Fields["type"] != "quorumwatch" || sent.Fields["hostname"] != "pve1" || sent.Data["cluster-name"] != "stretch" {
 		t.Errorf("sent %+v", sent)
+	}
+	if sent.Fields["customer"] != "acme" {
+		t.Errorf("the matchers get the fields %v", sent.Fields)
 	}
 	m := message.New(over, true)
 	for file, want := range map[string]string{"subject.txt": m.Subject + "\n", "body.txt": m.Text(), "body.html": "<html><body>\n" + m.HTML() + "</body></html>\n"} {

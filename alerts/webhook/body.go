@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"maps"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
@@ -31,6 +32,7 @@ type Body struct {
 	Findings []checker.Finding `json:"findings"` // the current evidence, worst first
 
 	Cluster  string          `json:"cluster"`
+	Labels   alerts.Labels   `json:"labels"`   // the user's own; never null
 	Reporter checker.NodeRef `json:"reporter"` // the node that sends the message
 	Token    Token           `json:"token"`
 	Votes    Votes           `json:"votes"`
@@ -100,11 +102,12 @@ type Outcome struct {
 func NewBody(n alerts.Notification, full bool) Body {
 	m := message.New(n, full)
 	b := Body{
-		Version: BodyVersion, Key: n.Key, Status: n.Status, Reason: n.Reason, Severity: n.Severity, Worst: n.Worst,
+		Version: BodyVersion, Key: keyOf(n), Status: n.Status, Reason: n.Reason, Severity: n.Severity, Worst: n.Worst,
 		Cause: n.Incident.Cause, Title: n.Incident.Title.String(), Subject: m.Subject, Text: m.Text(), Runbook: m.Runbook,
 		Page: m.Page, Kind: n.Incident.Traits().Kind, Clear: n.Clear(), Phase: n.Phase,
-		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []checker.Finding{},
+		Since: n.Since.UTC(), At: n.At.UTC(), Timeline: n.Incident.Timeline, Findings: []checker.Finding{}, Labels: alerts.Labels{},
 	}
+	maps.Copy(b.Labels, n.Labels)
 	if n.Result {
 		b.Result = n.Incident.Result.Fate
 	}

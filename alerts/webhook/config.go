@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/internal/remote"
 )
 
@@ -22,6 +23,7 @@ type Config struct {
 	Full         bool          // with addresses and names of guests
 	TemplateFile string        // Go text/template that produces the request's body from the fields of the JSON object; "": the object itself
 	Template     *string       // content of TemplateFile; nil: New reads the file
+	Labels       alerts.Labels // that the notifications will have, so that the template may use them
 }
 
 func (c Config) templateText() (string, error) {

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/quorumwatch/quorumwatch/alerts"
@@ -26,7 +27,7 @@ func (n *Notifier) page(ctx context.Context, note alerts.Notification) (alerts.R
 	if _, err := n.post(ctx, note, n.config.Channel); err != nil {
 		return alerts.Receipt{}, err
 	}
-	return alerts.Receipt{Open: triggers(note)}, nil
+	return alerts.Receipt{Open: triggers(note), Thread: threadOf(note)}, nil
 }
 
 // triggers reports whether a notification opens or updates an alert. PagerDuty drops a resolve without an open alert,
@@ -45,7 +46,7 @@ func endOf(note alerts.Notification) alerts.Notification {
 // pagerduty opens, updates and closes an alert, identified by its key:
 // https://developer.pagerduty.com/docs/send-alert-event
 func pagerduty(r *request) {
-	body := object{"routing_key": r.token, "event_action": "trigger", "dedup_key": format.Clip(r.Key, 255)}
+	body := object{"routing_key": r.token, "event_action": "trigger", "dedup_key": format.Clip(keyOf(r.Notification), 255)}
 	r.body = body
 	if !triggers(r.Notification) {
 		body["event_action"] = "resolve"
@@ -57,11 +58,16 @@ func pagerduty(r *request) {
 		source = r.Report.Cluster.Name
 	}
 
+	details := object{"text": r.message.Body("")}
+	if len(r.Labels) > 0 {
+		details["labels"] = r.Labels
+	}
+
 	body["client"] = "quorumwatch"
 	body["payload"] = object{
-		"summary": format.Clip(r.message.Subject, 1024), "source": source,
+		"summary": format.Clip(r.message.Subject, 1024), "source": cmp.Or(r.Labels[alerts.ClusterLabel], source),
 		"severity":  level(r.Notification, "critical", "warning", "critical"),
-		"timestamp": r.At.UTC(), "class": r.Incident.Cause, "custom_details": object{"text": r.message.Body("")},
+		"timestamp": r.At.UTC(), "class": r.Incident.Cause, "custom_details": details,
 	}
 
 	links := []object{{"href": r.message.Runbook, "text": "Runbook"}}

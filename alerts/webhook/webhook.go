@@ -52,7 +52,7 @@ func (n *Notifier) readTemplate() error {
 	if err != nil {
 		return err
 	}
-	_, err = n.object(alerts.Notification{})
+	_, err = n.object(alerts.Notification{Labels: n.config.Labels})
 	return err
 }
 
@@ -78,6 +78,10 @@ func (n *Notifier) Deliver(ctx context.Context, note alerts.Notification) (alert
 	}
 
 	receipt := alerts.Receipt{HandedOver: n.service.queues != "", Detail: n.service.queues}
+	if n.config.Service == "" {
+		receipt.Thread = threadOf(note)
+	}
+
 	answer, err := n.post(ctx, note, n.config.Channel)
 	if chat := movedTo(err); chat != "" && n.config.Service == "telegram" {
 		receipt.Detail = fmt.Sprintf("the group has become a supergroup: set channel to %q", chat)
@@ -147,7 +151,7 @@ func (n *Notifier) object(note alerts.Notification) ([]byte, error) {
 		return nil, err
 	}
 	if !n.config.Full {
-		data = []byte(message.Brief(string(data), note.Report))
+		data = []byte(message.Brief(string(data), note.Report, note.Labels.String(), note.RunbookURL))
 	}
 	if n.template == nil {
 		return data, nil

@@ -71,7 +71,9 @@ arrives: a pager may delay it, and mail may end up in a spam folder.`,
 		for k, n := range chosen {
 			chosen[k] = reported{n, controlSocket(c)}
 		}
-		return testAlerts(cmd.Context(), p, chosen, testNotification(time.Now(), host), *resolveAfter)
+		note := testNotification(time.Now(), host)
+		note.Labels, note.RunbookURL = c.Alerts.Labels, c.Alerts.RunbookURL
+		return testAlerts(cmd.Context(), p, chosen, note, *resolveAfter)
 	}
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		c, err := p.config(cmd.Flags())
@@ -101,6 +103,7 @@ func allReceivers(c config.Alerts) []alerts.Config {
 		return c.Receivers
 	}
 	proxmox := alerts.Config{Notifier: pve.New(pve.Socket, c.ProxmoxFull), MinSeverity: checker.Warning, SendResolved: true, Repeat: c.Repeat}
+	proxmox.Labels, proxmox.RunbookURL = c.Labels, c.RunbookURL
 	return append([]alerts.Config{proxmox}, c.Receivers...)
 }
 

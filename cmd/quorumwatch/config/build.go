@@ -57,6 +57,8 @@ func (m *merged) build() Config {
 			Repeat:      repeat,
 			CutAfter:    duration("alerts.cut_after"),
 			Receivers:   m.buildReceivers(repeat),
+			Labels:      m.buildLabels(),
+			RunbookURL:  text("alerts.runbook_url"),
 			Proxmox:     text("alerts.proxmox") == "auto",
 			ProxmoxFull: text("alerts.proxmox_details") == "full",
 			Heartbeat:   heartbeat.Config{URL: m.secret("alerts.heartbeat", text("alerts.heartbeat")), Every: duration("alerts.heartbeat_interval")},

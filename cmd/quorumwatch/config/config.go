@@ -134,6 +134,8 @@ type Alerts struct {
 	Repeat      time.Duration    // between two notifications about an incident that does not change; 0: no repetition
 	CutAfter    time.Duration    // a silence is a cut after this time, if the token timeout is longer; 0: no such limit
 	Receivers   []alerts.Config  // without Load, Save and Log
+	Labels      alerts.Labels    // of every notification
+	RunbookURL  string           // of the user's own runbook; "": none
 	Proxmox     bool             // also use Proxmox VE's notifications, if there is Proxmox VE
 	ProxmoxFull bool             // with addresses and names of guests
 	Heartbeat   heartbeat.Config // without a URL there is none

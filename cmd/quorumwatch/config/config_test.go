@@ -481,7 +481,10 @@ func TestExample(t *testing.T) {
 		t.Errorf("the acceptances are %v", got)
 	}
 	uncommented.Accepted = nil
-	uncommented.Clusters, uncommented.StorageSites, uncommented.DeviceSite = nil, nil, ""
+	if got := uncommented.Alerts.Labels.String(); got != "customer=acme" {
+		t.Errorf("the labels are %q", got)
+	}
+	uncommented.Clusters, uncommented.StorageSites, uncommented.DeviceSite, uncommented.Alerts.Labels = nil, nil, "", nil
 	uncommented.Sites, uncommented.Alerts.Receivers = map[string]string{}, []alerts.Config{}
 	if d := cmp.Diff(defaults(), uncommented, ignoreSources()); d != "" {
 		t.Errorf("uncommented, it does not show the defaults:\n%s", d)

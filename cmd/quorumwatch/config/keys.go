@@ -39,7 +39,7 @@ func sections() []section {
 		{"trace", "The recording of all paths, which 'quorumwatch replay' runs through a model of Corosync."},
 		{"alerts", "Notifications about incidents (docs/alerts.md)."},
 		{"reports", "Reports that the agent creates automatically (docs/report.md)."},
-		{"agent", "How commands reach an agent behind TLS and a login (docs/remote.md). The agent itself does not use these keys."},
+		{"agent", "How commands reach an agent behind TLS and a login (docs/remote.md). An agent uses these keys only to reach the clusters below."},
 	}
 }
 
@@ -154,6 +154,15 @@ func keys() []key {
 		{path: "alerts.cut_after", kind: timeSpan(250*time.Millisecond, 10*time.Second, "the token timeout"), fallback: "0", doc: []string{
 			"Time without packets on all links after which a critical alert reports a network partition, if shorter than the token timeout; 0 for the token timeout",
 			"With 1s, a partition is reported about 2 s earlier, but every gap of that length also raises the alert."}},
+		{path: "alerts.labels", kind: labels(), doc: []string{
+			"Your own labels for every notification, such as the customer (docs/alerts.md#labels-for-customers)",
+			"The label cluster replaces the name of the cluster. An alert that is open keeps its identity if the labels change.",
+		}, sample: []string{
+			"customer: acme",
+		}},
+		{path: "alerts.runbook_url", kind: runbookURL(), doc: []string{
+			"URL of your own runbook, for the link in notifications; empty: the runbooks of quorumwatch",
+			"{section} is replaced by the name of the section in docs/runbooks.md, such as cut."}},
 		{path: "alerts.proxmox", kind: choice("auto", "never"), fallback: "auto", doc: []string{
 			"Use Proxmox VE's own notifications: auto (if there is Proxmox VE on this machine) or never",
 			"Its matchers get the type quorumwatch and the severities error (critical), warning and info."}},
@@ -215,7 +224,7 @@ func keys() []key {
 		{path: "agent.password", kind: secret(), noFlag: true, doc: []string{
 			"Password of that user, or its source: file:/path or env:NAME"}},
 		{path: "clusters", kind: objects[rawCluster](), doc: []string{
-			"Clusters that 'quorumwatch status' shows, one line each; --agent accepts their names (docs/remote.md).",
+			"Clusters that 'quorumwatch status' shows, and that an agent shows at /clusters; --agent accepts their names (docs/clusters.md).",
 			"List an agent at each site. A cluster may have the keys of the section agent, which replace those above.",
 		}, sample: []string{
 			"- name: atlas",

@@ -99,6 +99,8 @@ func (m *merged) buildReceivers(repeat time.Duration) []alerts.Config {
 			MinSeverity:  checker.Info + checker.Severity(m.word(at+".min_severity", r.MinSeverity, 1, "info", "warning", "critical")),
 			SendResolved: m.enabled(at+".send_resolved", r.SendResolved),
 			Repeat:       repeat,
+			Labels:       m.buildLabels(),
+			RunbookURL:   m.viper.GetString("alerts.runbook_url"),
 		}
 		if r.Type == "alertmanager" {
 			c.Everyone, c.Repeat = true, alertmanager.Repeat
@@ -146,6 +148,7 @@ func (m *merged) notifier(at string, r rawReceiver, name string, timeout time.Du
 	c := webhook.Config{
 		Name: name, Service: r.Type, URL: m.secret(at+".url", r.URL), Token: m.secret(at+".token", r.Token), Channel: r.Channel,
 		Timeout: timeout, Full: full, TemplateFile: r.TemplateFile, Template: m.template(at+".template_file", r.TemplateFile),
+		Labels: m.buildLabels(),
 	}
 	if r.Type == "webhook" {
 		c.Service = ""

@@ -99,7 +99,7 @@ func TestShareableKeys(t *testing.T) {
 		}
 	}
 
-	const want = "sites usually_off accepted failing_loss_percent unusual_delay alerts.repeat_interval alerts.cut_after alerts.proxmox alerts.proxmox_details alerts.heartbeat alerts.heartbeat_interval alerts.receivers"
+	const want = "sites usually_off accepted failing_loss_percent unusual_delay alerts.repeat_interval alerts.cut_after alerts.labels alerts.runbook_url alerts.proxmox alerts.proxmox_details alerts.heartbeat alerts.heartbeat_interval alerts.receivers"
 	if got := strings.Join(accepted, " "); got != want {
 		t.Errorf("shared: %s\nwant:   %s", got, want)
 	}

@@ -24,6 +24,8 @@ func (m *merged) settings() []Setting {
 			s.Value = flow(listOf[rawAcceptance](m, k.path))
 		case "alerts.receivers":
 			s.Value = flow(masked(listOf[rawReceiver](m, k.path)))
+		case "alerts.labels":
+			s.Value = flowValue(m.buildLabels())
 		case "clusters":
 			s.Value = flow(maskedClusters(listOf[rawCluster](m, k.path)))
 		case "agent.token", "agent.password":
@@ -46,8 +48,13 @@ func flow[T any](list []T) string {
 	if len(list) == 0 {
 		return "[]"
 	}
+	return flowValue(list)
+}
+
+// flowValue writes a value as YAML on one line.
+func flowValue(value any) string {
 	var n yaml.Node
-	if err := n.Encode(list); err != nil {
+	if err := n.Encode(value); err != nil {
 		return err.Error()
 	}
 	n.Style = yaml.FlowStyle

@@ -28,7 +28,7 @@ func tryTemplate(c webhook.Config) *Problem {
 		return problem("", "%v", err)
 	}
 
-	for _, sample := range sampleMessages() {
+	for _, sample := range sampleMessages(c.Labels) {
 		object, err := json.Marshal(sample.body)
 		if err == nil {
 			_, err = template.Execute(object, reflect.TypeFor[webhook.Body]())
@@ -48,10 +48,10 @@ type sampleMessage struct {
 }
 
 // sampleMessages returns each kind of message. Together they take the branches that a template is likely to have.
-func sampleMessages() []sampleMessage {
+func sampleMessages(labels alerts.Labels) []sampleMessage {
 	const text = "a sample"
 
-	warning := webhook.NewBody(alerts.Notification{Severity: checker.Warning, Worst: checker.Warning}, false)
+	warning := webhook.NewBody(alerts.Notification{Severity: checker.Warning, Worst: checker.Warning, Labels: labels}, false)
 	warning.Key, warning.Cluster, warning.Title, warning.Advice, warning.Page = text, text, text, text, text
 	warning.Reporter = checker.NodeRef{ID: 1, Name: "n1"}
 	warning.Timeline = []incident.Event{{What: text}, {What: text}}

@@ -121,6 +121,8 @@ func (w *walker) walk(n *yaml.Node, want reflect.Type, path string) any {
 	switch want.Kind() {
 	case reflect.Struct:
 		return w.mapping(n, want, path)
+	case reflect.Map:
+		return w.labels(n, path)
 	case reflect.Slice:
 		return w.sequence(n, want, path)
 	}
