@@ -46,7 +46,7 @@ const (
 
 	// versionPattern does not match the beginning of a private address, which a text may have if it was shortened.
 	versionPattern = `(v\d{1,2}|\d)\.\d{1,3}(\.\d{1,3})?([-+~](pve|deb|bpo|rc|ubuntu|u)?\d{0,3}(\.\d{1,2})?)*` +
-		`(-g[0-9a-f]{7,12}|\.\d{14}-[0-9a-f]{12}|-\d{14}-[0-9a-f]{12})?([-+]dirty)?`
+		`(-g[0-9a-f]{7,12}|\.\d{14}-[0-9a-f]{12}|-\d{14}-[0-9a-f]{12}|\+\d{10}\.[0-9a-f]{12})?([-+]dirty)?`
 )
 
 var (

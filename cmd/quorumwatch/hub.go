@@ -156,7 +156,21 @@ func newHubUserCommand(p *process, database *string) *cobra.Command {
 	return parent("user", "Manage accounts in the database of the hub", add, change)
 }
 
-// readPassword reads a line from standard input, without showing it on a terminal.
+// askTwice returns a password that was typed twice, because nobody sees a typing error in it.
+func askTwice(ask func(prompt string) ([]byte, error)) (string, error) {
+	first, err := ask("Password: ")
+	if err != nil {
+		return "", err
+	}
+	second, err := ask("Repeat the password: ")
+	if err == nil && string(first) != string(second) {
+		err = &hinted{errors.New("the two passwords differ"), "no account was changed; run the command again"}
+	}
+
+	return string(first), err
+}
+
+// readPassword reads a line from standard input. On a terminal it asks twice, and does not show what is typed.
 func readPassword(ctx context.Context, p *process) (string, error) {
 	if f, ok := p.in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		// After a signal the process exits while it waits here, and the terminal must show input again.
@@ -164,10 +178,11 @@ func readPassword(ctx context.Context, p *process) (string, error) {
 			defer context.AfterFunc(ctx, func() { _ = term.Restore(int(f.Fd()), state) })()
 		}
 
-		fmt.Fprint(p.err, "Password: ")
-		text, err := term.ReadPassword(int(f.Fd()))
-		fmt.Fprintln(p.err)
-		return string(text), err
+		return askTwice(func(prompt string) ([]byte, error) {
+			fmt.Fprint(p.err, prompt)
+			defer fmt.Fprintln(p.err)
+			return term.ReadPassword(int(f.Fd()))
+		})
 	}
 
 	const maxLine = 1024 // The store refuses much shorter passwords.

@@ -16,3 +16,14 @@ func TestPasswordEncodings(t *testing.T) {
 		}
 	}
 }
+
+func TestPasswordIsTypedTwice(t *testing.T) {
+	for second, valid := range map[string]bool{"correct horse": true, "correct house": false} {
+		typed := map[string]string{"Password: ": "correct horse", "Repeat the password: ": second}
+
+		got, err := askTwice(func(prompt string) ([]byte, error) { return []byte(typed[prompt]), nil })
+		if (err == nil) != valid || valid && got != second {
+			t.Errorf("%q: %q, %v", second, got, err)
+		}
+	}
+}

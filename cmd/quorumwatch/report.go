@@ -35,7 +35,7 @@ import (
 
 func newReportCommand(p *process) *cobra.Command {
 	var asJSON, asYAML, redact bool
-	var publish, key string
+	var publish, key, title string
 	cmd := &cobra.Command{
 		Use:   "report",
 		Short: "Write an HTML report for a colleague or a network provider",
@@ -73,6 +73,7 @@ notifications, its trace, the settings and the versions, without names, addresse
 	cmd.Flags().BoolVar(&redact, "redact", false, "replace names and addresses with consistent pseudonyms")
 	cmd.Flags().StringVar(&publish, "publish", "", "send the report to the hub at this `URL`, and print the URL of the report")
 	cmd.Flags().StringVar(&key, "key", "", "API `key` of the hub: file:/path or env:NAME")
+	cmd.Flags().StringVar(&title, "title", "", "`text` under which a hub lists the report (default: the worst incident of the last 24 hours)")
 	cmd.MarkFlagsMutuallyExclusive("html", "json", "yaml", "publish")
 	var part pastFlags
 	part.register(cmd)
@@ -86,6 +87,8 @@ notifications, its trace, the settings and the versions, without names, addresse
 		switch {
 		case err != nil:
 			return err
+		case path != "" && title != "":
+			return usage("omit --title", "--title applies only to the full report")
 		case redact && part.incident != "" && publish == "":
 			if asYAML || cmd.Flags().Changed("html") || part.peer != "" || part.link != "" {
 				return usage("omit --html, --yaml, --peer and --link", "--incident with --redact writes JSON, with all paths")
@@ -130,6 +133,7 @@ notifications, its trace, the settings and the versions, without names, addresse
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		d.Reason = cmp.Or(strings.TrimSpace(title), d.Reason)
 		if redact {
 			d.Redact()
 		}

@@ -28,6 +28,7 @@ type layout struct {
 	Notes     []view.Statement // describe the wires that have no room for their words
 	Doubtful  bool             // Something on the map is predicted or unknown.
 	Preflight bool
+	File      bool
 	Targets   []target // are the other sites, to which the reporting node's site may migrate guests
 	Naming    string   // is the configuration that names detected sites; "" if they are configured
 }
@@ -60,7 +61,8 @@ type box struct {
 
 type node struct {
 	view.MapNode
-	Ask string
+	Ask  string
+	Here bool // The reader has opened the page of this node.
 }
 
 // rail is a link within the only site, with a stub for each node.
@@ -92,14 +94,14 @@ const (
 	maxOnRail = 8  // nodes with stubs
 )
 
-// layoutOf arranges the map of a report. With preflight its parts are links.
-func layoutOf(r *checker.Report, preflight bool) *layout {
+// layoutOf arranges the map of a report. With preflight its parts are links. A file is read elsewhere than on its node.
+func layoutOf(r *checker.Report, preflight, file bool) *layout {
 	m := view.NewMap(r)
 	if len(m.Sites) == 0 {
 		return nil
 	}
 
-	l := &layout{Preflight: preflight, Naming: naming(r), Doubtful: r.Outcome != nil}
+	l := &layout{Preflight: preflight, File: file, Naming: naming(r), Doubtful: r.Outcome != nil}
 	for i := range m.Sites {
 		l.Boxes = append(l.Boxes, l.box(m, &m.Sites[i], len(r.Cluster.Nodes)))
 		l.Doubtful = l.Doubtful || m.Sites[i].Quorum.Basis != checker.BasisObserved
@@ -220,7 +222,7 @@ func (l *layout) box(m *view.Map, site *view.MapSite, clusterSize int) box {
 
 	guests, longest := 0, 0
 	for _, n := range site.Nodes {
-		b.Nodes = append(b.Nodes, node{n, l.ask("stop", n.Name)})
+		b.Nodes = append(b.Nodes, node{n, l.ask("stop", n.Name), n.Local && !l.File})
 		guests += max(n.Guests, 0)
 		longest = max(longest, utf8.RuneCountInString(n.Name))
 	}

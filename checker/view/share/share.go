@@ -15,8 +15,10 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/counters"
 	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
@@ -294,12 +296,29 @@ func (d *Document) Cluster() string {
 // Subject returns the name of the cluster, or of the host that watches others.
 func (d *Document) Subject() string { return cmp.Or(d.Cluster(), d.Report.Node.Name) }
 
-// Title returns why the report was made, or else the first incident.
+// Title returns why the report was made, or else its worst incident. One that has ended in the last 24 hours counts too, because
+// people make a report after an outage.
 func (d *Document) Title() string {
-	if d.Reason == "" && len(d.Report.Incidents) > 0 {
-		return view.Incident(&d.Report.Incidents[0]).Title
+	if d.Reason != "" {
+		return d.Reason
 	}
-	return d.Reason
+
+	r := d.Report
+	title, worst := "", checker.OK
+	if len(r.Incidents) > 0 {
+		title, worst = view.Incident(&r.Incidents[0]).Title, r.Incidents[0].Worst
+	}
+
+	_, past := r.Record()
+	for k := range past { // The newest comes first.
+		i := &past[k]
+		_, end := incident.Span(i)
+		if ago := r.At.Sub(end); ago <= 24*time.Hour && i.Worst > worst {
+			title, worst = fmt.Sprintf("%s (%s, ended %s earlier)", view.Incident(i).Title, i.Worst, format.Round(ago)), i.Worst
+		}
+	}
+
+	return title
 }
 
 // Name returns a name for a file with the document.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/hub/store"
+	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
 // cookie returns the name of the session cookie. Browsers accept one with this prefix only from the hub itself, over TLS.
@@ -78,14 +79,22 @@ func (h *hub) login(w http.ResponseWriter, r *http.Request, _ store.Token) error
 }
 
 func (h *hub) tryPassword(w http.ResponseWriter, r *http.Request) error {
-	name := r.PostForm.Get("name")
-	attempt := store.Event{At: time.Now(), Address: client(r), Action: refused, Subject: strings.Clone(name[:min(len(name), 200)])}
+	// All spellings of a name share one limit.
+	typed := r.PostForm.Get("name")
+	subject := strings.ToLower(strings.ToUpper(strings.TrimSpace(typed)))
+	attempt := store.Event{At: time.Now(), Address: client(r), Action: refused, Subject: strings.Clone(subject[:min(len(subject), 200)])}
+	r.SetPathValue("name", attempt.Subject) // for the audit log
+
 	wrong, err := h.countRefused(r.Context(), attempt)
 	if err != nil {
 		return err
 	}
 	if wrong >= maxRefused {
 		return &failure{http.StatusTooManyRequests, "too many wrong passwords", "try again in 15 minutes"}
+	}
+	name, err := h.Store.AccountNamed(r.Context(), typed)
+	if err != nil {
+		return err
 	}
 	err = h.Store.CheckPassword(r.Context(), name, r.PostForm.Get("password"))
 	if errors.Is(err, store.ErrNotFound) {
@@ -150,12 +159,21 @@ func (h *hub) setPassword(w http.ResponseWriter, r *http.Request, by store.Token
 }
 
 func (h *hub) replacePassword(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	password := r.PostForm.Get("password")
+	if r.PostForm.Has("again") && r.PostForm.Get("again") != password {
+		return &failure{http.StatusUnprocessableEntity, "the two new passwords differ", "your password is unchanged; go back, and type the new one twice"}
+	}
+
 	if err := h.Store.CheckPassword(r.Context(), by.Owner, r.PostForm.Get("old")); errors.Is(err, store.ErrNotFound) {
 		return &failure{http.StatusForbidden, "wrong current password", "try again"}
 	} else if err != nil {
 		return err
 	}
-	return redirect(w, r, "/login", h.Store.SetPassword(r.Context(), by.Owner, r.PostForm.Get("password"))) // all sessions have ended
+
+	if err := h.Store.SetPassword(r.Context(), by.Owner, password); err != nil {
+		return err
+	}
+	return h.done(w, r, "/login", "Your password has been changed. All your sessions have ended, so sign in again.")
 }
 
 func (h *hub) admin(w http.ResponseWriter, r *http.Request, by store.Token) error {
@@ -179,17 +197,31 @@ func (h *hub) admin(w http.ResponseWriter, r *http.Request, by store.Token) erro
 
 // addAccount adds an account with a random password, which its owner can change.
 func (h *hub) addAccount(w http.ResponseWriter, r *http.Request, _ store.Token) error {
-	password := strings.ToLower(rand.Text()[:16])
-	if err := h.Store.AddAccount(r.Context(), r.PostForm.Get("name"), store.User, password); err != nil {
+	name, password := strings.TrimSpace(r.PostForm.Get("name")), strings.ToLower(rand.Text()[:16])
+	if err := h.Store.AddAccount(r.Context(), name, store.User, password); err != nil {
 		return err
 	}
 
 	// A cookie carries the password to the page, so that a reload neither adds the account again nor loses it.
-	h.setCookie(w, h.addedCookie(), url.Values{"name": {r.PostForm.Get("name")}, "password": {password}}.Encode(), time.Minute)
+	h.setCookie(w, h.addedCookie(), url.Values{"name": {name}, "password": {password}}.Encode(), time.Minute)
 	return redirect(w, r, "/admin", nil)
 }
 
 func (h *hub) addedCookie() string { return h.cookie() + "-added" }
+
+// askGroups shows the form for the groups of one account. On a page with several such forms, saving one would discard the others.
+func (h *hub) askGroups(w http.ResponseWriter, r *http.Request, by store.Token) error {
+	accounts, err := h.Store.Accounts(r.Context())
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(accounts, func(a store.Account) bool { return a.Name == r.PathValue("name") })
+	if i < 0 {
+		return store.ErrNotFound
+	}
+
+	return h.show(w, r, http.StatusOK, "groups", view{By: by, Title: "Groups of " + accounts[i].Name, Data: accounts[i]})
+}
 
 func (h *hub) setGroups(w http.ResponseWriter, r *http.Request, _ store.Token) error {
 	var groups []string
@@ -200,6 +232,20 @@ func (h *hub) setGroups(w http.ResponseWriter, r *http.Request, _ store.Token) e
 			groups = append(groups, name)
 		}
 	}
+
+	account := r.PathValue("name")
+	if err := h.Store.SetGroups(r.Context(), account, groups); err != nil {
+		return err
+	}
+	groups, err := h.Store.Groups(r.Context(), account) // They may be spelled differently.
+	if err != nil {
+		return err
+	}
+
 	r.SetPathValue(logDetail, cmp.Or(strings.Join(groups, ", "), "no group"))
-	return redirect(w, r, "/admin", h.Store.SetGroups(r.Context(), r.PathValue("name"), groups))
+	membership := "no group"
+	if len(groups) > 0 {
+		membership = format.Plural(len(groups), "the group ", "the groups ") + format.List(groups)
+	}
+	return h.done(w, r, "/admin", fmt.Sprintf("The account %s is now in %s.", account, membership))
 }

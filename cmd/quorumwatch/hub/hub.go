@@ -59,6 +59,7 @@ type hub struct {
 	decoding  slots
 
 	issuing sync.Mutex // makes one key or link at a time
+	forms   submissions
 }
 
 // access is who may make a request.
@@ -103,6 +104,7 @@ func (h *hub) routes() []route {
 
 		{"GET /admin", admin, h.admin, ""},
 		{"POST /admin/accounts", admin, h.addAccount, "add an account"},
+		{"GET /admin/accounts/{name}/groups", admin, h.askGroups, ""},
 		{"POST /admin/accounts/{name}/groups", admin, h.setGroups, "change the groups of an account"},
 		{"GET /admin/accounts/{name}/delete", admin, h.askRemoveAccount, ""},
 		{"POST /admin/accounts/{name}/delete", admin, h.removeAccount, "remove an account"},
@@ -129,8 +131,9 @@ func New(c Config) (http.Handler, error) {
 		return nil, err
 	}
 	h := &hub{Config: c, pages: t, passwords: make(slots, 1), receiving: make(slots, maxReceiving), decoding: make(slots, maxDecoding)}
+	h.forms.last = map[string]*submission{}
 	mux := http.NewServeMux()
-	for _, r := range h.routes() {
+	for _, r := range append(h.routes(), route{"GET /", anybody, unknownPage, ""}) {
 		mux.Handle(r.pattern, h.serve(r))
 	}
 	mux.HandleFunc("GET /style.css", func(w http.ResponseWriter, _ *http.Request) {
@@ -153,6 +156,19 @@ func New(c Config) (http.Handler, error) {
 	return web.Secured(protection.Handler(mux), ""), nil
 }
 
+// unknownPage answers for an address that has no route. Some programs append a slash to a link, which is removed here.
+func unknownPage(w http.ResponseWriter, r *http.Request, _ store.Token) error {
+	page, hasSlash := strings.CutSuffix(r.URL.EscapedPath(), "/")
+	if !hasSlash {
+		return &failure{http.StatusNotFound, "this page does not exist", "check that the address is complete"}
+	}
+	if r.URL.RawQuery != "" {
+		page += "?" + r.URL.RawQuery
+	}
+
+	return redirect(w, r, page, nil)
+}
+
 func day(t time.Time) string { return t.Format("2 Jan 2006 15:04") }
 
 // failure is an error with an HTTP status.
@@ -164,21 +180,37 @@ type failure struct {
 func (f *failure) Error() string   { return f.reason }
 func (f *failure) Hints() []string { return []string{f.hint} }
 
-// serve checks who makes a request, handles it, adds it to the audit log, and shows errors.
-func (h *hub) serve(route route) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+// serve reads the form of a request, if its route has one, and answers it.
+func (h *hub) serve(route route) http.HandlerFunc {
+	answer := h.answer(route)
+	if !strings.HasPrefix(route.pattern, http.MethodPost) || route.access == uploader {
+		return answer
+	}
+
+	return func(w http.ResponseWriter, r *http.Request) {
+		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+
+		switch session := h.readCookie(r, h.cookie()); {
+		case r.ParseForm() != nil:
+			by, _ := h.who(r, anybody) // It only completes the header of the page.
+			h.fail(w, r, by, &failure{http.StatusBadRequest, "invalid form", "reload the page and try again"})
+		case session == "" || route.access == anybody:
+			answer(w, r)
+		default:
+			h.forms.once(w, r, session, answer)
+		}
+	}
+}
+
+// answer checks who makes a request, handles it, adds it to the audit log, and shows errors.
+func (h *hub) answer(route route) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		if err := h.Store.CheckFormat(r.Context()); err != nil {
 			h.fail(w, r, store.Token{}, err)
 			return
 		}
 
 		by, err := h.who(r, route.access)
-		if err == nil && r.Method == http.MethodPost && route.access != uploader {
-			r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-			if r.ParseForm() != nil {
-				err = &failure{http.StatusBadRequest, "invalid form", "reload the page and try again"}
-			}
-		}
 		if err == nil {
 			err = route.handle(w, r, by)
 		}
@@ -187,7 +219,7 @@ func (h *hub) serve(route route) http.Handler {
 		} else if route.action != "" {
 			h.log(r, by.Owner, route.action)
 		}
-	})
+	}
 }
 
 // log adds a request to the audit log. Its subject is the report, account or key in the request's path, else the name in its form.
@@ -232,7 +264,7 @@ func (h *hub) fail(w http.ResponseWriter, r *http.Request, by store.Token, err e
 	} else if r.Context().Err() == nil {
 		f = cmp.Or(databaseFailure(err), f)
 		path := r.URL.Path
-		if r.PathValue("secret") != "" {
+		if strings.HasPrefix(path, "/s/") {
 			path = "/s/***"
 		}
 		h.Log.Error().Err(err).Str("path", path).Msg("request failed")

@@ -34,7 +34,7 @@ func (h *hub) ask(w http.ResponseWriter, r *http.Request, by store.Token, title 
 func describeReport(found store.Report, readable bool) []string {
 	name := "Report " + found.ID.String()
 	if readable {
-		name += " of " + found.Cluster + ": " + cmp.Or(found.Title, "no incident")
+		name += " of " + found.Cluster + ": " + cmp.Or(found.Title, "no open incident")
 	}
 
 	return []string{

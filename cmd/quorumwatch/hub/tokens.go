@@ -40,8 +40,8 @@ func (h *hub) issue(w http.ResponseWriter, r *http.Request, t store.Token, page 
 	return redirect(w, r, page, nil)
 }
 
-// issueOnce makes a key or link. A double click sends its form twice, and the browser shows only the second answer. So the
-// second request replaces what the first has made.
+// issueOnce makes a key or link. Behind a load balancer, the two requests of a double click may reach different hubs, and the
+// browser shows only the second answer. The second request therefore replaces what the first has made, whose secret nobody has seen.
 func (h *hub) issueOnce(r *http.Request, t store.Token) (string, error) {
 	h.issuing.Lock()
 	defer h.issuing.Unlock()
@@ -61,9 +61,6 @@ func (h *hub) issueOnce(r *http.Request, t store.Token) (string, error) {
 
 	return h.Store.Issue(r.Context(), t)
 }
-
-// doubleClick is the longest time between the two requests of a double click on a slow line.
-const doubleClick = 3 * time.Second
 
 // takeIssued returns the link to a report that the account has just made, or with report 0 its new key. It returns nil
 // if there is none.

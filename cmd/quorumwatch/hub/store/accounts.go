@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -57,17 +56,37 @@ func (s *Store) AddAccount(ctx context.Context, name, role, password string) err
 	if err != nil {
 		return err
 	}
-	err = exec(ctx, s.db, "INSERT INTO accounts (name, password, role) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING", name, sum, role)
-	if errors.Is(err, ErrNotFound) {
-		return &Error{fmt.Sprintf("the account %s already exists", name), "choose another name"}
+	taken, err := s.insertAccount(ctx, name, role, sum, nil)
+	if taken != "" {
+		return &Error{fmt.Sprintf("the account %s already exists", taken), "choose another name"}
 	}
 	return err
+}
+
+// insertAccount adds an account. If one has that name already, in any case, it returns the name of that account instead.
+func (s *Store) insertAccount(ctx context.Context, name, role, sum string, subject *string) (taken string, err error) {
+	others, err := s.accountsNamed(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	if len(others) > 0 {
+		return others[0], nil
+	}
+
+	err = exec(ctx, s.db, "INSERT INTO accounts (name, password, subject, role) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING", name, sum, subject, role)
+	if errors.Is(err, ErrNotFound) { // Another request has just added it.
+		return name, nil
+	}
+	return "", err
 }
 
 // SetPassword changes the password of an account and ends its sessions.
 func (s *Store) SetPassword(ctx context.Context, name, password string) error {
 	sum, err := hashPassword(password)
 	if err != nil {
+		return err
+	}
+	if name, err = s.AccountNamed(ctx, name); err != nil {
 		return err
 	}
 	err = exec(ctx, s.db, "UPDATE accounts SET password = $2 WHERE name = $1", name, sum)
@@ -111,9 +130,9 @@ func (s *Store) SignIn(ctx context.Context, subject, name string) (string, error
 	if err := checkName(name); err != nil {
 		return "", err
 	}
-	err = exec(ctx, s.db, "INSERT INTO accounts (name, password, subject, role) VALUES ($1, '', $2, $3) ON CONFLICT DO NOTHING", name, subject, User)
-	if errors.Is(err, ErrNotFound) {
-		return "", &Error{fmt.Sprintf("another account has the name %s", name), "sign in with the password of that account, or ask an administrator to remove it"}
+	taken, err := s.insertAccount(ctx, name, User, "", &subject)
+	if taken != "" {
+		return "", &Error{fmt.Sprintf("another account has the name %s", taken), "sign in with the password of that account, or ask an administrator to remove it"}
 	}
 	return name, err
 }
@@ -185,20 +204,19 @@ func (s *Store) Groups(ctx context.Context, name string) ([]string, error) {
 	return query(ctx, s, value[string], "SELECT team FROM members WHERE name = $1 ORDER BY team", name)
 }
 
-// SetGroups replaces the groups of an account.
+// SetGroups replaces the groups of an account. A group that exists keeps its spelling.
 func (s *Store) SetGroups(ctx context.Context, name string, groups []string) error {
 	if checkName(name) != nil {
 		return ErrNotFound
 	}
 
-	for _, g := range groups {
-		if err := checkName(g); err != nil {
-			return err
-		}
+	groups, err := s.groupsNamed(ctx, groups)
+	if err != nil {
+		return err
 	}
 	return s.transact(ctx, func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, "DELETE FROM members WHERE name = $1", name)
-		for _, g := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+		for _, g := range groups {
 			if err == nil {
 				_, err = tx.ExecContext(ctx, "INSERT INTO members (team, name) SELECT $2, name FROM accounts WHERE name = $1", name, g)
 			}

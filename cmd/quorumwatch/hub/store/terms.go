@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -109,13 +110,12 @@ func exactly(kind byte, value string) span {
 // to:2026-12-31, and words. A report must match all of them. A word also matches the beginning of a longer one.
 func Parse(text string) (Query, error) {
 	var q Query
-	for field := range strings.FieldsSeq(spaceAfterKey.ReplaceAllString(text, "$1:")) {
+	separates := func(c rune) bool { return unicode.IsSpace(c) || c == ',' || c == ';' }
+	for field := range strings.FieldsFuncSeq(spaceAfterKey.ReplaceAllString(text, "$1:"), separates) {
 		key, value, _ := strings.Cut(strings.ToLower(field), ":")
 		number, isNumber := strings.CutPrefix(key, "as")
 		as, notAS := strconv.ParseUint(number, 10, 32)
-		if a, err := netip.ParseAddr(field); err == nil {
-			q.spans = append(q.spans, exactly(termAddress, string(addressKey(a))))
-		} else if n, err := netip.ParsePrefix(field); err == nil {
+		if n, ok := parseNetwork(field); ok {
 			q.spans = append(q.spans, network(n))
 		} else if isNumber && notAS == nil && value == "" {
 			q.spans = append(q.spans, exactly(termNetwork, string(binary.BigEndian.AppendUint32(nil, uint32(as)))))
@@ -145,6 +145,32 @@ func Parse(text string) (Query, error) {
 	}
 	return q, nil
 }
+
+// parseNetwork reads an address or a network as people type or paste it: also with a port, with punctuation around it, or as the
+// beginning of an IPv4 address, such as 10.20.2, 10.20.* or 10.20/16.
+func parseNetwork(field string) (netip.Prefix, bool) {
+	field = strings.Trim(field, `.()<>"'`)
+
+	if m := partialAddress.FindStringSubmatch(field); m != nil && strings.ContainsAny(field, "./") { // One bare number is a word.
+		octets := strings.Count(m[1], ".") + 1
+		bits := cmp.Or(m[2], "/"+strconv.Itoa(8*octets))
+		field = m[1] + strings.Repeat(".0", 4-octets) + bits
+	}
+
+	if n, err := netip.ParsePrefix(field); err == nil {
+		return n, true
+	}
+	a, err := netip.ParseAddr(strings.Trim(field, "[]"))
+	if err != nil {
+		withPort, _ := netip.ParseAddrPort(field)
+		a = withPort.Addr()
+	}
+
+	return netip.PrefixFrom(a, a.BitLen()), a.IsValid()
+}
+
+// partialAddress matches up to three octets, with wildcards or the length of the prefix.
+var partialAddress = lazyregexp.New(`^(\d+(?:\.\d+){0,2})(?:\.\*){0,3}(/\d+)?$`)
 
 // network returns the span of the addresses in a network.
 func network(n netip.Prefix) span {
