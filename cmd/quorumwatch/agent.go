@@ -42,6 +42,9 @@ the state of Corosync, evaluates both many times a second, and serves the result
 On a Proxmox VE node it needs no configuration. It never changes anything on the node or in the
 cluster.
 
+If the configuration lists clusters, it also serves the page /clusters, which shows them all. That
+works on any machine that reaches their agents, without Corosync or root (docs/clusters.md).
+
 SIGHUP reloads the configuration and corosync.conf. The agent detects changes to corosync.conf, and
 to the shared settings in /etc/pve/priv/quorumwatch.yaml, without a signal.`,
 		Example: `  quorumwatch agent
@@ -90,9 +93,16 @@ func runAgent(ctx context.Context, p *process, source config.Source) error {
 		logConfinement(log, host.Confine("/", writable...))
 	}
 
-	a := agent.New(full)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	if len(c.Clusters) > 0 && len(c.Web.Listen) > 0 {
+		full.Clusters = p.followClusters(ctx, c)
+	}
+	if onlyShowsClusters(c) {
+		return showClusters(ctx, c, full)
+	}
+
+	a := agent.New(full)
 	go newReloader(a, source, inForce).run(ctx, p.sharedFiles)
 	if c.Reports.Incidents || c.Reports.Loss {
 		go makeReports(ctx, a, c)

@@ -80,7 +80,7 @@ func NewOverview(clusters []ClusterReplies, now time.Time) *Overview {
 	}
 
 	distinguish(o.Clusters)
-	slices.SortFunc(o.Clusters, func(a, b OverviewRow) int { return cmp.Or(worstFirst(a, b), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(o.Clusters, func(a, b OverviewRow) int { return cmp.Or(WorstFirst(a, b), cmp.Compare(a.Name, b.Name)) })
 
 	o.Status = slices.MinFunc(o.Clusters, func(a, b OverviewRow) int { return worstStatusFirst(a.Status, b.Status) }).Status
 	o.Text = o.headline()
@@ -103,7 +103,7 @@ func (c ClusterReplies) Shown() Reply {
 
 	return slices.MinFunc(c.Replies, func(a, b Reply) int {
 		x, y := rowOf(a), rowOf(b)
-		return cmp.Or(cmp.Compare(ignorance(a, x), ignorance(b, y)), worstFirst(x, y))
+		return cmp.Or(cmp.Compare(ignorance(a, x), ignorance(b, y)), WorstFirst(x, y))
 	})
 }
 
@@ -140,17 +140,21 @@ func rowOfCluster(c ClusterReplies) OverviewRow {
 	return row
 }
 
+// Unanswered returns the row of a cluster of which no agent has a report.
+func Unanswered(name, why string) OverviewRow {
+	return OverviewRow{Name: name, Why: why, Status: int(whatif.Bad)} // The cluster is not monitored.
+}
+
 // rowOf returns what one agent says about its cluster.
 func rowOf(reply Reply) OverviewRow {
-	row := OverviewRow{Agent: reply.Address, Status: int(whatif.Unknown)}
 	if reply.Err != nil {
-		row.Why = reply.Reason
-		row.Status = int(whatif.Bad) // The cluster is not monitored.
+		row := Unanswered("", reply.Reason)
+		row.Agent = reply.Address
 		return row
 	}
 
 	r := reply.Report
-	row.Name = r.Cluster.Name
+	row := OverviewRow{Name: r.Cluster.Name, Agent: reply.Address, Status: int(whatif.Unknown)}
 
 	switch why := view.Unusable(r, reply.At); {
 	case r.Schema > checker.SchemaVersion && !r.At.IsZero():
@@ -218,8 +222,8 @@ var (
 	statuses = []whatif.Answer{whatif.Bad, whatif.Change, whatif.Unknown, whatif.Good}
 )
 
-// worstFirst orders rows by their state, their exit status and their margin.
-func worstFirst(a, b OverviewRow) int {
+// WorstFirst orders rows by their state, their exit status and their margin.
+func WorstFirst(a, b OverviewRow) int {
 	margin := func(row OverviewRow) float64 { return *cmp.Or(row.Margin, new(1.0)) }
 
 	return cmp.Or(
@@ -233,8 +237,8 @@ func worstStatusFirst(a, b int) int {
 	return cmp.Compare(slices.Index(statuses, whatif.Answer(a)), slices.Index(statuses, whatif.Answer(b)))
 }
 
-// needsAttention reports whether there is a reason to look at a cluster.
-func (row *OverviewRow) needsAttention() bool {
+// NeedsAttention reports whether there is a reason to look at a cluster.
+func (row *OverviewRow) NeedsAttention() bool {
 	return row.State != checker.Safe || row.Status != int(whatif.Good)
 }
 
@@ -244,7 +248,7 @@ func (o *Overview) headline() string {
 	all := format.Plural(len(o.Clusters), worst.Name+" is safe", fmt.Sprintf("All %d clusters are safe", len(o.Clusters)))
 
 	switch {
-	case !worst.needsAttention():
+	case !worst.NeedsAttention():
 		return all + "."
 	case worst.State == checker.Safe:
 		return fmt.Sprintf("%s, but %s needs attention.", all, format.Plural(len(o.Clusters), "it", worst.Name))

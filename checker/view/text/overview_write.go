@@ -46,7 +46,7 @@ func (o *Overview) WriteText(w io.Writer, columns int, clip bool) error {
 	out.Line("")
 	out.Line("The margin is the lowest unused share of the token timeout in the last 10 min.")
 
-	if worst.needsAttention() {
+	if worst.NeedsAttention() {
 		const labels = len("Details: ")
 		if worst.Next != "" {
 			out.Wrap("Next:", labels, worst.Next)
@@ -109,7 +109,7 @@ func (row *OverviewRow) sign() string {
 		return "?"
 	case row.State == checker.Recovering:
 		return "~"
-	case row.needsAttention():
+	case row.NeedsAttention():
 		return "!"
 	}
 	return " "

@@ -190,7 +190,7 @@ func testLive(t *testing.T, b *browser.Browser, s *site) {
 
 	s.serve(http.NotFoundHandler())
 	b.Await(t, banner+`.checkVisibility() && /^No update from a1 for \d+ s/.test(`+banner+`.textContent)`)
-	b.Await(t, `/^\? No update for \d+ s$/.test(document.title) && !`+icon+`.includes("d5351d")`)
+	b.Await(t, `/^\? No update for \d+ s – split$/.test(document.title) && !`+icon+`.includes("d5351d")`)
 	b.Await(t, `getComputedStyle(document.querySelector(".countdown")).textDecorationLine == "line-through"`)
 	b.Picture(t, "gone")
 

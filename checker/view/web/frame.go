@@ -36,6 +36,7 @@ type frame struct {
 	Others  []place // are the pages of the other nodes
 	Story   *Story  // is nil unless the cluster is simulated
 	Age     time.Duration
+	Fleet   bool // The agent also has the page for several clusters.
 }
 
 // place is a link to another page.
@@ -50,6 +51,7 @@ func (h handler) frame(rep *checker.Report, r *http.Request) frame {
 		Others: others(rep, r),
 		Story:  storyOf(r),
 		Age:    max(time.Since(rep.At), 0),
+		Fleet:  r.Context().Value(clustersKey{}) != nil,
 	}
 
 	elements := strings.Split(strings.TrimPrefix(r.URL.EscapedPath(), "/"), "/")
@@ -72,6 +74,7 @@ func (f frame) Stale() bool { return checker.Age(f.Age).Outdated() }
 type tab struct {
 	Mark view.Mark
 	Word string // "At risk"
+	Name string // of the cluster; the tab keeps it when the state is outdated
 	Text string
 	Icon template.URL
 }
@@ -89,6 +92,7 @@ func (f frame) Tab() tab {
 	return tab{
 		Mark: h.Mark(),
 		Word: word,
+		Name: name,
 		Text: fmt.Sprintf("%s %s – %s", h.Mark().Sign(), word, name),
 		Icon: icon(h.Mark()),
 	}

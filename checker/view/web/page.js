@@ -20,14 +20,14 @@ function duration(seconds) {
   return `${Math.round(seconds / 3600)} h`;
 }
 
-// showState puts the state of the cluster into the tab. If the agent is gone, it shows the age of the page instead.
+// showState puts the state of the cluster into the tab. If the agent is gone, it shows the age of the page instead, with the name.
 function showState() {
   const age = (Date.now() - reportedAt) / 1000;
   const state = bar.firstElementChild.dataset;
 
   stale.hidden = age < maxAge;
   stale.firstElementChild.textContent = duration(age);
-  document.title = (stale.hidden ? state.tab : `? No update for ${duration(age)}`) + pageName;
+  document.title = (stale.hidden ? state.tab : `? No update for ${duration(age)} – ${state.name}`) + pageName;
 
   const href = stale.hidden ? state.iconHref : icon.dataset.staleHref;
   if (icon.getAttribute("href") !== href) icon.setAttribute("href", href);

@@ -81,7 +81,7 @@ func TestNamingDetectedSites(t *testing.T) {
 func TestOutdatedReport(t *testing.T) {
 	rep := checkertest.Report(time.Now().Add(-3*time.Hour), checkertest.Healthy, 3, 1)
 
-	wants(t, serving(rep), "/", ">? Outdated</title>", `role="status">No update from a1 for <span>3 h`)
+	wants(t, serving(rep), "/", ">? Outdated – healthy</title>", `role="status">No update from a1 for <span>3 h`)
 }
 
 // TestChartsFitTheRecord uses a record of 50 minutes.

@@ -72,8 +72,7 @@ func New(c Config) http.Handler {
 		mux.HandleFunc("GET /preflight", h.preflight("preflight"))
 		mux.HandleFunc("GET /part/preflight", h.preflight("verdict"))
 	}
-	mux.HandleFunc("GET /style.css", writeText("text/css", page.Style()))
-	mux.HandleFunc("GET /page.js", writeText("text/javascript", script))
+	serveAssets(mux)
 	mux.HandleFunc("GET /api/v1/report", h.report)
 	mux.HandleFunc("GET /api/v1/history", h.history)
 	mux.HandleFunc("GET /api/v1/document", h.document)
@@ -84,7 +83,16 @@ func New(c Config) http.Handler {
 	if c.Metrics != nil {
 		mux.Handle("GET /metrics", c.Metrics)
 	}
-	return Secured(mux, "; script-src 'self'; connect-src 'self'")
+	return Secured(mux, scriptPolicy)
+}
+
+// scriptPolicy lets a page run its script, which fetches the parts.
+const scriptPolicy = "; script-src 'self'; connect-src 'self'"
+
+// serveAssets adds the style sheet and the script to a mux.
+func serveAssets(mux *http.ServeMux) {
+	mux.HandleFunc("GET /style.css", writeText("text/css", page.Style()))
+	mux.HandleFunc("GET /page.js", writeText("text/javascript", script))
 }
 
 type handler struct {

@@ -37,6 +37,9 @@ func (a *Agent) Handler() http.Handler { return a.handler(server.NewTurns()) }
 // handler admits the requests for this agent and for its targets.
 func (a *Agent) handler(turns *server.Turns) http.Handler {
 	all := a.routes()
+	if a.config.Clusters != nil {
+		all = web.WithClusters(all, a.config.Clusters)
+	}
 
 	mux := http.NewServeMux()
 	mux.Handle("/", turns.Quick(all))

@@ -39,6 +39,7 @@ func (noCorosync) Hurry()                   {}
 func (c Config) forTargets() Config {
 	c.Hosts, c.Targets = c.Targets, nil
 	c.Proxmox, c.Journal, c.Host, c.Control, c.Listen = nil, nil, nil, "", nil
+	c.Clusters = nil
 	c.Probe.From = host.FreePort()
 	c.Page = view.LinkBelow(c.Page, "targets/")
 	if c.StateDir != "" {

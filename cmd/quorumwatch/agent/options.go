@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/history/record"
 	"github.com/quorumwatch/quorumwatch/checker/preflight/migrate"
+	"github.com/quorumwatch/quorumwatch/checker/view/fleet"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/server"
 	"github.com/quorumwatch/quorumwatch/corosync"
@@ -48,6 +49,9 @@ type Config struct {
 	WebConfig string       // exporter-toolkit's web configuration file (TLS, users); "": Login
 	Login     server.Login // for addresses on the network
 	Log       zerolog.Logger
+
+	// Clusters returns the clusters of the page /clusters without blocking. With nil there is no such page.
+	Clusters func() []fleet.Cluster
 
 	// BannerFile gets the answer of 'quorumwatch status --line'. Without one, that command asks the agent.
 	BannerFile string

@@ -13,7 +13,14 @@ import (
 // notifySystemd reports readiness to systemd, and feeds its watchdog as long as no task is stuck. It does nothing without
 // systemd.
 func notifySystemd(ctx context.Context, reports *latestReport, livenessChecker *livenessChecker, loaded, serving <-chan struct{}) error {
-	for _, begun := range []<-chan struct{}{loaded, reports.first, serving} {
+	works := func(since time.Time) bool { return alive(reports.Latest(), livenessChecker.Stuck(), since) }
+
+	return feedSystemd(ctx, works, loaded, reports.first, serving)
+}
+
+// feedSystemd reports readiness once all channels are closed, and then feeds the watchdog while the program has recently worked.
+func feedSystemd(ctx context.Context, works func(since time.Time) bool, ready ...<-chan struct{}) error {
+	for _, begun := range ready {
 		select {
 		case <-begun:
 		case <-ctx.Done():
@@ -37,7 +44,7 @@ func notifySystemd(ctx context.Context, reports *latestReport, livenessChecker *
 		case <-ctx.Done():
 			return nil
 		case now := <-ticker.C:
-			if alive(reports.Latest(), livenessChecker.Stuck(), now.Add(-interval/2)) {
+			if works(now.Add(-interval / 2)) {
 				notify(daemon.SdNotifyWatchdog)
 			}
 		}
