@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -93,7 +94,7 @@ func TestOrder(t *testing.T) {
 		got = append(got, c.Name+": "+c.Word())
 	}
 	want := []string{"d fenced: Unknown", "e not safe: Not safe", "c at risk: At risk", "b gone: Unknown", "f new: Unknown", "g not asked: Unknown", "a safe: Safe"}
-	if !slices.Equal(got, want) || p.Title() != "Look at d fenced first." || p.Counts() != "4 unknown, 1 not safe, 1 at risk, 1 safe" {
+	if !slices.Equal(got, want) || p.Title() != "Look at d fenced first." || p.Counts() != "1 not safe, 1 at risk, 4 unknown, 1 safe" || p.Mark() != view.Critical {
 		t.Errorf("%s %s: %q", p.Title(), p.Counts(), got)
 	}
 
@@ -125,6 +126,9 @@ func TestPast(t *testing.T) {
 	c := ask(New("atlas", start), start, safe, knows, refuses)
 	if titles(c) != "Outage;Loss;" || c.Silence == nil || c.Silent || !strings.HasPrefix(c.Incidents[0].URL, "https://a:8412/incident/outage?at=") {
 		t.Errorf("%+v", c)
+	}
+	if first := NewPage([]Cluster{ask(New("a quiet one", start), start, safe), c}, start).Clusters[0]; first.Name != "atlas" {
+		t.Errorf("%s is listed above a cluster that had an outage", first.Name)
 	}
 	if later := ask(c, start.Add(time.Hour), refuses); titles(later) != "Loss;" || later.Silence != nil || titles(c) != "Outage;Loss;" {
 		t.Errorf("%+v", later)

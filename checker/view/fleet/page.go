@@ -3,11 +3,13 @@ package fleet
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -24,13 +26,16 @@ func NewPage(clusters []Cluster, now time.Time) Page {
 	for _, c := range clusters {
 		// The monotonic clock, which Round removes, may stop while a machine is suspended.
 		if now.Round(0).Sub(c.asked).Abs() > maxAge {
-			c = c.silent(now, "the last query is too long ago")
+			c = c.silent(now, "this machine has not queried the cluster recently")
 		}
 		p.Clusters = append(p.Clusters, c)
 	}
 
 	slices.SortFunc(p.Clusters, func(a, b Cluster) int {
-		return cmp.Or(text.WorstFirst(a.rank(), b.rank()), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(
+			text.WorstFirst(a.rank(), b.rank()), cmp.Compare(b.worstIncident(), a.worstIncident()), cmp.Compare(b.silences(), a.silences()),
+			cmp.Compare(a.Name, b.Name),
+		)
 	})
 
 	return p
@@ -47,30 +52,49 @@ func (c Cluster) rank() text.OverviewRow {
 	return row
 }
 
-// Worst returns the first cluster.
-func (p Page) Worst() Cluster { return p.Clusters[0] }
+// worstIncident returns the highest severity of the listed incidents. It puts last night's outage above the other safe clusters.
+func (c Cluster) worstIncident() (worst checker.Severity) {
+	for _, i := range c.Incidents {
+		worst = max(worst, i.Worst)
+	}
+
+	return worst
+}
+
+func (c Cluster) silences() int {
+	if c.Silence == nil {
+		return 0
+	}
+
+	return 1
+}
+
+// Mark grades all clusters by the first one. A silent cluster counts with its last bad state, as it does for the order.
+func (p Page) Mark() view.Mark { return Cluster{OverviewRow: p.Clusters[0].rank()}.Mark() }
 
 // Title says where to look first.
 func (p Page) Title() string {
-	if worst := p.Worst(); worst.NeedsAttention() {
+	worst := p.Clusters[0]
+	if worst.NeedsAttention() {
 		return fmt.Sprintf("Look at %s first.", worst.Name)
 	}
 
-	return format.Plural(len(p.Clusters), p.Worst().Name+" is safe.", fmt.Sprintf("All %d clusters are safe.", len(p.Clusters)))
+	return format.Plural(len(p.Clusters), worst.Name+" is safe.", fmt.Sprintf("All %d clusters are safe.", len(p.Clusters)))
 }
 
 // Counts returns the number of clusters in each state, as in "1 not safe, 2 unknown, 7 safe".
 func (p Page) Counts() string {
-	var states []checker.Safety
 	count := map[checker.Safety]int{}
 	for _, c := range p.Clusters {
-		if count[c.State]++; count[c.State] == 1 {
-			states = append(states, c.State)
-		}
+		count[c.State]++
+	}
+
+	worstFirst := func(a, b checker.Safety) int {
+		return text.WorstFirst(text.OverviewRow{State: a}, text.OverviewRow{State: b})
 	}
 
 	var parts []string
-	for _, state := range states {
+	for _, state := range slices.SortedFunc(maps.Keys(count), worstFirst) {
 		parts = append(parts, fmt.Sprintf("%d %s", count[state], strings.ToLower(word(state))))
 	}
 

@@ -53,7 +53,7 @@ type clustersPage struct {
 }
 
 // Icon returns the icon of the tab.
-func (p clustersPage) Icon() template.URL { return icon(p.Worst().Mark()) }
+func (p clustersPage) Icon() template.URL { return icon(p.Mark()) }
 
 // StaleIcon returns the icon of a page whose server is gone.
 func (clustersPage) StaleIcon() template.URL { return icon(view.Unknown) }
