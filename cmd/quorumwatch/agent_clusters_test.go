@@ -69,7 +69,7 @@ func TestPageOfClusters(t *testing.T) {
 			rest := page
 			for _, want := range []string{
 				"Look at c2 first.", "1 not safe, 2 unknown, 1 safe", "cluster-c2", "open</small>", "cluster-c1", "No report since", "401 Unauthorized",
-				"cluster-c3", "No report since", "cluster-c0", "silenced until", "&lt;new switch&gt;", "None recorded",
+				"cluster-c3", "No report since", "cluster-c0", "silenced until", "&lt;new switch&gt;", "Link 0 between a1 and b1 was down", "lasted",
 			} {
 				var found bool
 				if _, rest, found = strings.Cut(rest, want); !found {

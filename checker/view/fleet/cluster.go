@@ -4,6 +4,7 @@ package fleet
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -127,7 +128,7 @@ func (c Cluster) silent(now time.Time, why string) Cluster {
 
 // improvements says how many improvements are open.
 func improvements(r *checker.Report) string {
-	return format.Count(len(view.New(r).Hints), "thing")
+	return fmt.Sprintf("%d open", len(view.New(r).Hints))
 }
 
 func incidentsOf(reply text.Reply, page string) (all []Incident) {
