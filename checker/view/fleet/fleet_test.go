@@ -93,7 +93,7 @@ func TestOrder(t *testing.T) {
 	for _, c := range p.Clusters {
 		got = append(got, c.Name+": "+c.Word())
 	}
-	want := []string{"d fenced: Unknown", "e not safe: Not safe", "c at risk: At risk", "b gone: Unknown", "f new: Unknown", "g not asked: Unknown", "a safe: Safe"}
+	want := []string{"d fenced: Unknown", "e not safe: Not safe", "c at risk: At risk", "b gone: Unknown", "g not asked: Unknown", "f new: Unknown", "a safe: Safe"}
 	if !slices.Equal(got, want) || p.Title() != "Look at d fenced first." || p.Counts() != "1 not safe, 1 at risk, 4 unknown, 1 safe" || p.Mark() != view.Critical {
 		t.Errorf("%s %s: %q", p.Title(), p.Counts(), got)
 	}

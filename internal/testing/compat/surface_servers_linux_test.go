@@ -128,7 +128,8 @@ func (s *surface) addRoutes(name, url string) {
 		method, path, _ := strings.Cut(route, " ")
 		answer := s.request(method, url+wildcard.ReplaceAllString(path, "1"), "")
 
-		unknown := answer.status == http.StatusMethodNotAllowed || strings.HasPrefix(answer.body, "404 page not found")
+		noRoute := strings.HasPrefix(answer.body, "404 page not found") || strings.Contains(answer.body, "<h1>this page does not exist")
+		unknown := answer.status == http.StatusMethodNotAllowed || noRoute
 		if answer.status != 0 && !unknown {
 			s.add("routes", name+" "+route)
 		}
