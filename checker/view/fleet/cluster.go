@@ -62,10 +62,7 @@ type Incident struct {
 
 // New returns a cluster whose agents have not answered yet.
 func New(name string, now time.Time) Cluster {
-	c := Cluster{Since: now, asked: now}
-	c.Name = name
-
-	return c.silent(now, "waiting for the first answer")
+	return Cluster{Name: name, Since: now, asked: now}.silent(now, "waiting for the first answer")
 }
 
 // After returns the cluster after a query. pages has the URL of each agent's front page, by its address.
