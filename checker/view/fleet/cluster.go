@@ -4,7 +4,6 @@ package fleet
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -123,9 +122,13 @@ func (c Cluster) silent(now time.Time, why string) Cluster {
 	return c
 }
 
-// improvements says how many improvements are open.
+// improvements returns the count that status prints, or "" where that prints none.
 func improvements(r *checker.Report) string {
-	return fmt.Sprintf("%d open", len(view.New(r).Hints))
+	if list := view.New(r).Improvements; list != nil {
+		return list.Counts
+	}
+
+	return ""
 }
 
 func incidentsOf(reply text.Reply, page string) (all []Incident) {

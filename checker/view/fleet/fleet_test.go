@@ -11,6 +11,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/checkertest"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -132,5 +133,16 @@ func TestPast(t *testing.T) {
 	}
 	if later := ask(c, start.Add(time.Hour), refuses); titles(later) != "Loss;" || later.Silence != nil || titles(c) != "Outage;Loss;" {
 		t.Errorf("%+v", later)
+	}
+}
+
+func TestImprovements(t *testing.T) {
+	for want, list := range map[string]*checker.Improvements{
+		"not computed yet": nil, "nothing to change": {}, "2 things to change": {Open: make([]whatif.Todo, 2)},
+	} {
+		c := ask(New("atlas", start), start, reports(checkertest.Healthy, func(r *checker.Report) { r.Improvements = list }))
+		if c.Improvements != want {
+			t.Errorf("got %q, want %q", c.Improvements, want)
+		}
 	}
 }
