@@ -14,6 +14,12 @@ import (
 // EditRule is the rule in words.
 const EditRule = "corosync.conf may only be changed while every node is a member"
 
+// AddLinkCommand prints how to add a link. All advice to add one names it, as AddLinkHint does.
+const (
+	AddLinkCommand = "quorumwatch plan --add-link NODE=ADDRESS,..."
+	AddLinkHint    = "'" + AddLinkCommand + "' prints the steps to add a link"
+)
+
 // EditFirstStep returns the step that comes before a change while these nodes are absent.
 func EditFirstStep(absent []string) string {
 	return "bring " + format.Few(absent) + " back first, or remove " + format.Plural(len(absent), "it if it is", "them if they are") +

@@ -44,7 +44,7 @@ func Rewrite(name string, text []byte, edits []Edit) ([]byte, *Config, error) {
 	if bytes.IndexByte(text, 0) >= 0 { // its lines cannot be edited reliably
 		return nil, nil, fmt.Errorf("%s: the file contains NUL bytes: it is damaged or not a corosync.conf", name)
 	}
-	if !slices.ContainsFunc(edits, func(e Edit) bool { return !e.holds(before.Values) || e.Value == "" && isSection(e.Key) }) {
+	if !slices.ContainsFunc(edits, func(e Edit) bool { return e.changes(text, before.Values) }) {
 		return text, present, err
 	}
 	out, all := slices.Clone(text), slices.Clone(edits)
@@ -77,8 +77,32 @@ func (e Edit) check() error {
 			Hint:   "leave out line breaks, and {, which begins a section",
 		}
 	}
+	if link, ok := e.numbersLink(); ok && e.Value != link {
+		return &EditError{
+			Reason: fmt.Sprintf("%s can only be %s, because it is the number of that section", excerpt(e.Key), excerpt(link)),
+			Hint:   "a link cannot get another number; " + AddLinkHint,
+		}
+	}
 
 	return nil
+}
+
+// numbersLink returns N for an edit of totem.interface.N.linknumber. That key is not among the parsed values: it only
+// names its section, so the edit adds the section if it is missing.
+func (e Edit) numbersLink() (link string, ok bool) {
+	section, name := splitPath(e.Key)
+	link, ok = strings.CutPrefix(section, "totem.interface.")
+
+	return link, ok && name == "linknumber"
+}
+
+// changes reports whether the edit may change a text, which has these values.
+func (e Edit) changes(text []byte, values Map) bool {
+	if link, ok := e.numbersLink(); ok {
+		return !slices.ContainsFunc(scan(text).sections, func(s *textSection) bool { return s.prefix == "totem.interface."+link })
+	}
+
+	return !e.holds(values) || e.Value == "" && isSection(e.Key)
 }
 
 // holds reports whether the edit already applies to the parsed values.
@@ -102,7 +126,7 @@ func onlyEdited(before, after Map, edits []Edit) error {
 	}
 	for _, e := range edits {
 		edited[e.Key] = true
-		if !e.holds(after) {
+		if _, isNumber := e.numbersLink(); !isNumber && !e.holds(after) {
 			return fmt.Errorf("%s: cannot be set to %s: is it set twice, or written with a dotted name?", e.Key, excerpt(e.Value))
 		}
 	}

@@ -98,7 +98,9 @@ func apply(text []byte, e Edit) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Key, err)
 		}
-		f.insert(s, name, e.Value)
+		if _, isNumber := e.numbersLink(); !isNumber { // A new section has its number already.
+			f.insert(s, name, e.Value)
+		}
 	}
 	return bytes.Join(f.lines, nil), nil
 }

@@ -69,6 +69,16 @@ func (groups ruleGroups) rules() (rules FirewallRules) {
 	return rules
 }
 
+// LinkFirewall returns the rules for Corosync's port on one link, and for ping. Proxmox VE generates rules only for the
+// ports 5404 and 5405 (enable_host_firewall in PVE::Firewall), and link N uses 5405 + N by default.
+func LinkFirewall(link Link, addrs []string) (in []string) {
+	for _, list := range addressLists(addrs) {
+		in = append(in, fmt.Sprintf("IN ACCEPT -source %s -p udp -dport %d", list, link.Port), "IN Ping(ACCEPT) -source "+list)
+	}
+
+	return in
+}
+
 // family returns one character for the version of IP.
 func family(addr netip.Addr) string {
 	if addr.Is4() {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/corosync/logs"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -25,7 +26,7 @@ var hostCauses = []*cause{
 		unknown: []string{"whether the card, its driver or its firmware is at fault"},
 		advice: []string{
 			"disable segmentation offload on the card (ethtool -K CARD tso off gso off), or use another card",
-			changeMark + "add a second Corosync link over another card and switch",
+			changeMark + "add a second Corosync link over another card and switch; " + corosync.AddLinkHint,
 		},
 	},
 	{
@@ -37,7 +38,7 @@ var hostCauses = []*cause{
 		unknown: []string{"where the loop is"},
 		advice: []string{
 			"look for a device with two connections to the network (an access point with both Ethernet and Wi-Fi, a second patch cable), and enable loop protection or STP",
-			changeMark + "add a dedicated Corosync link on another switch",
+			changeMark + "add a dedicated Corosync link on another switch; " + corosync.AddLinkHint,
 		},
 	},
 	{

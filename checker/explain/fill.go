@@ -156,7 +156,7 @@ func (l *Logs) placeholders(f *fault, first *sign) map[string]func() string {
 		"secondLink": func() string {
 			return either(l.severalLinks(),
 				"check that the cluster's links share no card, switch or uplink",
-				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "uplink", "switch or uplink"))
+				"add a second Corosync link over another "+either(f.name == CausePacketLoss, "uplink", "switch or uplink")+"; "+corosync.AddLinkHint)
 		},
 		"unapplied":         func() string { return format.List(f.unappliedKeys()) },
 		"restartForKeys":    func() string { return l.restart(f.restartOrder()).String() },

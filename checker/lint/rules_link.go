@@ -23,7 +23,7 @@ var linkRules = []Rule{
 		Code:  CodeSingleLink,
 		Finds: "the cluster has only one link; serious if HA is armed",
 		Why:   "Corosync needs a second link for redundancy. With a single link and knet's default timers, an outage of 15 % of the token timeout can cause a token timeout, and one of 40 % always does, because knet keeps the link down for longer than the outage lasts.",
-		Fix:   "add a second link on separate hardware: use another switch, not only another network card",
+		Fix:   "add a second link on separate hardware: use another switch, not only another network card; " + corosync.AddLinkHint,
 		edits: true,
 		check: func(c *check) {
 			if len(c.Config.Links) != 1 || len(c.Config.Nodes) < 2 {

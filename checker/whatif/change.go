@@ -23,6 +23,7 @@ type Changes struct {
 	Remove      []string // nodes, by name
 	Votes       []string // NODE=N,NODE=N
 	Links       int      // number of knet links; 0: unchanged
+	AddLink     []string // a new link with its addresses: NODE=ADDRESS,NODE=ADDRESS
 	Device      string   // quorum device: HOST, or HOST:ALGORITHM; NoDevice: without one
 	DeviceApart bool     // move the quorum device's server out of all sites
 	Set         []string // any other key of corosync.conf: "totem.token=3000"; see corosync.Config.ReadEdits
@@ -45,6 +46,9 @@ func (c Changes) String() string {
 	add("--votes", c.Votes...)
 	if c.Links != 0 {
 		add("--links", strconv.Itoa(c.Links))
+	}
+	if len(c.AddLink) > 0 {
+		add("--add-link", strings.Join(SplitList(strings.Join(c.AddLink, ",")), ","))
 	}
 	if c.Device == NoDevice {
 		out = append(out, "--no-qdevice")
@@ -76,7 +80,7 @@ func (c Changes) and(d Changes) Changes {
 	}
 	c.Add, c.Remove = slices.Concat(c.Add, d.Add), slices.Concat(c.Remove, d.Remove)
 	c.Votes, c.Set = slices.Concat(c.Votes, d.Votes), slices.Concat(c.Set, d.Set)
-	c.Move = slices.Concat(c.Move, d.Move)
+	c.Move, c.AddLink = slices.Concat(c.Move, d.Move), slices.Concat(c.AddLink, d.AddLink)
 	c.Links, c.Device, c.DeviceApart = cmp.Or(d.Links, c.Links), cmp.Or(d.Device, c.Device), c.DeviceApart || d.DeviceApart
 	return c
 }
@@ -106,6 +110,11 @@ func (c Cluster) changed(ch Changes) (Cluster, error) {
 		c.DeviceSite = ""
 	}
 	var err error
+	if len(ch.AddLink) > 0 { // It comes first, so that a node that is added gets the link, too.
+		if c, err = c.withLink(ch.AddLink); err != nil {
+			return c, err
+		}
+	}
 	for _, name := range ch.Remove {
 		n := c.node(name)
 		switch {
@@ -209,7 +218,12 @@ func (c *Cluster) edits(ch Changes) (out []corosync.Edit, err error) {
 		out = append(out, c.linkEdits(ch.Links)...)
 	}
 	set, err := c.Conf.ReadEdits(ch.Set...)
-	return append(out, set...), err
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, set...)
+
+	return out, c.checkLinksExist(out)
 }
 
 // linkEdits returns the edits for another number of links. The last links are removed; new ones get the lowest free numbers.

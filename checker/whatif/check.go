@@ -71,8 +71,8 @@ type Measured struct {
 	// Checkpoint is as in Input.
 	Checkpoint func() error
 
-	// PeerFlags are the flags with which check has reached nodes that will join; "" if it has probed the cluster's own.
-	PeerFlags string
+	// ToPeers says that the paths lead to nodes that will join. CheckSite sets it.
+	ToPeers bool
 }
 
 // PeerSite is the site of the nodes that will join, unless they have another one.
@@ -112,6 +112,9 @@ type Checked struct {
 
 	// Acceptable says that Todo is about a running cluster, whose points the user can accept.
 	Acceptable bool `json:"-"`
+
+	// Approach is set if the paths lead to a site that will join.
+	Approach *Approach `json:"approach,omitempty"`
 
 	// Steps are the parts of Report.Next.
 	Steps []NextStep `json:"-"`
@@ -181,7 +184,7 @@ func Check(in Measured) (*Report, error) {
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated, question.Recommend = in.Cure, in.Tolerated, in.Recommend
 	question.Jobs, question.ArmsNewNodes, question.Checkpoint = in.Jobs, true, in.Checkpoint
-	question.KeepsNodes = in.PeerFlags != "" // A peer may stand for a site whose nodes are not known yet.
+	question.KeepsNodes = in.ToPeers // A peer may stand for a site whose nodes are not known yet.
 	if c.hasCure() {
 		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Mitigation }
 	}
@@ -315,13 +318,16 @@ func (c *check) findSites() (err error) {
 	return err
 }
 
+// wholeDay is the length of a measurement that includes every daily job.
+const wholeDay = 24 * time.Hour
+
 // need returns the length of measurement that a good answer requires. Ten quiet minutes of an idle night do not show the effect of the next
 // backup.
 func (c *check) need() time.Duration {
 	stretched := len(c.Cluster.sites()) > 1 || c.distant
 	switch {
 	case stretched && c.resets():
-		return 24 * time.Hour
+		return wholeDay
 	case stretched:
 		return time.Hour
 	}
@@ -330,6 +336,9 @@ func (c *check) need() time.Duration {
 
 // leastProbes is the number of probes below which a measurement shows nothing.
 const leastProbes = 100
+
+// mostUnmeasured is the share of the time for which a path may lack a measurement.
+const mostUnmeasured = 0.1
 
 // lacks returns why the measurement is not enough for a good answer, or "" if it is.
 func (c *check) lacks() string {
@@ -347,13 +356,13 @@ func (c *check) lacks() string {
 		return fmt.Sprintf("%d of %d paths did not answer", len(c.paths)-answered, len(c.paths))
 	case probes < leastProbes:
 		return fmt.Sprintf("only %d probes were sent", probes)
-	case stalled > 0.1 && c.pause().Status != Pass && !c.NoHost:
+	case stalled > mostUnmeasured && c.pause().Status != Pass && !c.NoHost:
 		return "this host stalled too often to measure"
-	case stalled > 0.1:
+	case stalled > mostUnmeasured:
 		return "a path was not measured for " + format.Percent(stalled) + " of the time, which happens when a node or its agent is down or overloaded"
 	case length < need-need/50:
 		return fmt.Sprintf("the measurement lasted %s, but GOOD requires %s", format.Round(length), format.Round(need))
-	case need >= 24*time.Hour && len(c.Load) == 0 && !c.NoHost:
+	case need >= wholeDay && len(c.Load) == 0 && !c.NoHost:
 		return "no backup, migration or replication ran, so the network was not measured under load"
 	}
 	return ""

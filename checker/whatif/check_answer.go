@@ -191,7 +191,7 @@ func (c *check) wordLack() (text string, next []NextStep) {
 
 	step := c.measureLonger()
 	if links := c.unprobed(); len(links) > 0 {
-		step = NextStep{Text: fmt.Sprintf("measure that link too; for a node that will join, add --peer NAME/%d=ADDRESS", links[0])}
+		step = NextStep{Text: fmt.Sprintf("measure link %d too", links[0])}
 	}
 	return text, []NextStep{step}
 }
@@ -234,20 +234,13 @@ func (c *check) measureLonger() NextStep {
 		step.Text += ", including a backup or migration"
 	}
 
-	if c.PeerFlags != "" {
-		step.Command += " " + c.PeerFlags
-	} else {
-		step.Otherwise = "set trace.keep of the agent to that time, and check again when it has passed"
-	}
+	step.Otherwise = "set trace.keep of the agent to that time, and check again when it has passed"
+
 	return step
 }
 
 // getAnswers returns the step that makes silent paths answer.
 func (c *check) getAnswers() string {
-	if c.PeerFlags != "" {
-		return "run 'quorumwatch reflect' at the other end, use its code or key, and open its UDP port"
-	}
-
 	return "run an agent on every node, or `quorumwatch reflect --key-file " + input.ShellWord(c.Cluster.Conf.KeyFile) +
 		"` where there is none, and open its UDP port"
 }
@@ -270,10 +263,6 @@ func (c *check) wordBasis() []string {
 		reasons = append(reasons, "the measurement was interrupted, so this is the result so far")
 	}
 	reasons = append(reasons, c.Missing...)
-	if c.PeerFlags != "" && c.Cluster.Conf.File != Planned && slices.Contains(c.Cluster.sites(), PeerSite) {
-		reasons = append(reasons, "each --peer counts as one more node, at the site '"+PeerSite+"'. If a peer represents a whole site, "+
-			"save this answer with --json, and pass it to 'quorumwatch plan --measured' with the nodes of that site")
-	}
 
 	if r := c.Record; r != nil && r.Lost > 0 && r.Length < format.Seconds(shortRecord) {
 		reasons = append(reasons, "the simulation repeats this short trace, so its rates can differ from those of 'quorumwatch replay'; "+

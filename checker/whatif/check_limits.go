@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -217,7 +218,7 @@ func (c *check) loss() Limit {
 	case ring != nil && ring.Losses.PerHour*24 >= 5 || c.gap >= token:
 		l.Status = Fail
 	case pair >= highLoss && worst.Lost() >= minLost:
-		l.Status, l.Cure = Fail, cmp.Or(l.Cure, "repair the link, or add another one on separate hardware")
+		l.Status, l.Cure = Fail, cmp.Or(l.Cure, "repair the link, or add another one on separate hardware; "+corosync.AddLinkHint)
 	case worst.Loss() >= hopelessLoss && worst.Lost() >= minLost: // this link is useless as a fallback
 		l.Status, l.Cure = Fail, repair
 	case worst.Loss() >= hopelessLoss:

@@ -152,6 +152,9 @@ func (c *check) commandFor(change string, timers bool) string {
 	if timers && c.OfAgent && len(c.Changes) == 0 {
 		return "quorumwatch advise"
 	}
+	if change == (Changes{Links: 2}).String() {
+		return c.Cluster.addLinkCommand()
+	}
 
 	return "quorumwatch plan " + change
 }

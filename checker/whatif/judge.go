@@ -34,6 +34,9 @@ type Input struct {
 	// ArmsNewNodes says that Armed was observed, so that it lacks the nodes that a change adds. These count as armed if any node is.
 	ArmsNewNodes bool
 
+	// MeasureAgain is the command that repeats the measurement of Surveys, without its length; "" if it is unknown.
+	MeasureAgain string
+
 	// KeepsNodes rules out proposals that move nodes to other sites.
 	KeepsNodes bool
 
@@ -95,8 +98,19 @@ func Judge(in Input) (*Report, error) {
 	j.Runs = cmp.Or(j.Runs, DefaultRuns)
 
 	r, err := j.answer(in)
-	if err != nil || !in.Recommend {
+	if err != nil {
 		return r, err
+	}
+	if in.Failures {
+		j.addLinkSteps(r)
+	}
+	if len(in.Surveys) > 0 {
+		if err := j.addAcceptance(r); err != nil {
+			return nil, err
+		}
+	}
+	if !in.Recommend {
+		return r, nil
 	}
 	return r, j.addTolerance(r)
 }
@@ -219,17 +233,14 @@ func (j *judge) answer(in Input) (*Report, error) {
 	if in.Failures {
 		r.qualify()
 	}
-	for _, s := range in.Surveys {
-		r.addSurvey(s)
-	}
 	if n := len(in.Changes); n > 0 && len(in.Changes[n-1].Move) > 0 {
 		var err error
 		if r.Way, err = j.findWay(in.Changes[n-1]); err != nil {
 			return nil, err
 		}
 		r.concludeMove()
-		j.askForSurveys(r)
 	}
+	j.askForSurveys(r)
 	if in.Trace != nil && r.Answer == Good {
 		if names := unmeasured(last.cluster, in.Trace); len(names) > 0 {
 			r.Answer, r.Text = Unknown, "not enough data: no weak point was found, but the trace has no data about "+strings.Join(names, ", ")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -47,7 +48,7 @@ func (j *judge) addOutages(r *Report) {
 		text += fmt.Sprintf(" (the longest of %d)", count)
 	}
 
-	next := "no setting helps against a network partition, so add a second link over other switches and another route ('quorumwatch plan --links 2')"
+	next := "no setting helps against a network partition, so add a second link over other switches and another route; " + corosync.AddLinkHint
 	if len(j.Cluster.Links) > 1 {
 		next = "no setting helps against a network partition, so find out why all links failed at once, and whether they share a switch or a route"
 	}

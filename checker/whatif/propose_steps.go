@@ -20,6 +20,9 @@ type procedure struct {
 	changes   Changes // It is empty if only restarts are left.
 	proxmox   bool
 	haVersion string
+
+	before, after []manual.Step // checks of this particular change, before and after the edit
+	tries         bool          // Corosync's traffic moves to a link that it has never used
 }
 
 // steps returns the whole procedure.
@@ -27,7 +30,7 @@ func (p procedure) steps() []manual.Step {
 	restart := p.restart()
 
 	var disarm, arm []manual.Step
-	if p.proxmox && p.needsDisarming() || len(p.restarts()) > 0 {
+	if p.proxmox && p.needsDisarming() || len(p.restarts()) > 0 || p.tries {
 		off, on := restart.Disarming(p.haVersion)
 		disarm, arm = off, []manual.Step{on}
 	}
@@ -40,7 +43,7 @@ func (p procedure) steps() []manual.Step {
 	first := manual.Do("check that every node is a member. If one is missing, stop here: it would return with the old file, and its Corosync would exit",
 		restart.ShowMembers())
 
-	return slices.Concat([]manual.Step{first}, disarm, p.edit(), restarts, arm)
+	return slices.Concat([]manual.Step{first}, p.before, disarm, p.edit(), restarts, p.after, arm)
 }
 
 // restart returns how the nodes of restarts take their turns.
@@ -55,7 +58,7 @@ func (p procedure) restart() proxmox.Restart {
 func (p procedure) needsDisarming() bool {
 	before, after := p.from.Timeouts, p.to.Timeouts
 
-	return before.Token != after.Token || before.Consensus != after.Consensus || len(p.restarts()) > 0
+	return before.Token != after.Token || before.Consensus != after.Consensus || len(p.restarts()) > 0 || p.tries
 }
 
 // restarts returns the nodes whose Corosync has to restart.

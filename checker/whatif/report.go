@@ -37,6 +37,12 @@ type Report struct {
 
 	Way      *Way     `json:"way,omitempty"`      // the order in which nodes move to other sites
 	Measured []string `json:"measured,omitempty"` // the parts of Assumed that are measured, in words
+
+	// Site is the verdict on a site that nodes will join or move to. If it is set, Answer, Text and Next follow from it.
+	Site *Acceptance `json:"site,omitempty"`
+
+	// Procedure is how to make the change that the question has asked about, if that adds a link with its addresses.
+	Procedure *Proposal `json:"procedure,omitempty"`
 }
 
 // Answer is the result of a question. It is also the exit status of the command, and the state of a monitoring plug-in.
@@ -69,6 +75,9 @@ func (r *Report) ClusterName() string {
 // Label returns the answer as a word that begins its text. A good one is a question while the sites are unknown, because
 // people stop reading at GOOD.
 func (r *Report) Label() string {
+	if r.Site != nil {
+		return strings.ToUpper(string(r.Site.Verdict))
+	}
 	if r.Answer == Good && r.LacksSites() {
 		return "SITES?"
 	}

@@ -16,6 +16,22 @@ type Survey struct {
 	Checked *Checked
 }
 
+// SurveysOf splits a measurement by the sites of its peers.
+func SurveysOf(checked *Checked, source string, siteOf func(peer string) string) (surveys []Survey) {
+	for _, path := range checked.Paths {
+		site := siteOf(path.Peer)
+		if slices.ContainsFunc(surveys, func(s Survey) bool { return s.Site == site }) {
+			continue
+		}
+
+		part := *checked
+		part.Paths = slices.DeleteFunc(slices.Clone(checked.Paths), func(other Path) bool { return siteOf(other.Peer) != site })
+		surveys = append(surveys, Survey{Site: site, Source: source, Checked: &part})
+	}
+
+	return surveys
+}
+
 // addSurveys makes the measured round trips and losses those of the assumed network. c has the sites of the surveys.
 // Each link counts with its worst path. A measurement replaces what is assumed about the same paths.
 func (j *judge) addSurveys(c *Cluster) error {
@@ -59,65 +75,32 @@ func (s *Survey) figures(link int) (rtt time.Duration, loss float64, answered bo
 	return rtt, loss, answered
 }
 
-// addSurvey adds what a measurement shows beyond round trips and independent losses, and what it lacks.
-func (r *Report) addSurvey(s Survey) {
-	var figures, lacks []string
-	for _, link := range r.Last().cluster.Links {
-		rtt, loss, answered := s.figures(link.Number)
-		if answered {
+// summary describes the measurement in words, or returns "" if none of the links has answered.
+func (s *Survey) summary(c *Cluster) string {
+	var figures []string
+	for _, link := range c.Links {
+		if rtt, loss, answered := s.figures(link.Number); answered {
 			figures = append(figures, fmt.Sprintf("link %d: latency %s, packet loss %s", link.Number, format.Time(rtt), format.Percent(loss)))
-		} else {
-			lacks = append(lacks, fmt.Sprintf("has no answers on link %d", link.Number))
 		}
 	}
-	if c := s.Checked; c.Length < c.Need {
-		lacks = append(lacks, fmt.Sprintf("lasted %s, and %s are needed", format.Time(c.Length.Duration()), format.Round(c.Need.Duration())))
+	if len(figures) == 0 {
+		return ""
 	}
 
-	if len(figures) > 0 {
-		r.Measured = append(r.Measured, fmt.Sprintf("the links to site %s, from %s of %s UTC (%s)",
-			s.Site, s.Source, s.Checked.At.UTC().Format("2006-01-02 15:04"), strings.Join(figures, "; ")))
-	}
-
-	if len(lacks) > 0 {
-		gap := "the measurement of site " + s.Site + " " + strings.Join(lacks, ", and ")
-		r.Next = append(r.Next, "measure again: "+gap)
-		if r.Answer == Good {
-			r.Answer = Unknown
-			r.Text = "not enough data: " + gap
-		}
-	}
-
-	r.addFailedLimits(s)
+	return fmt.Sprintf("the links to site %s, from %s of %s UTC (%s)", s.Site, s.Source, s.Checked.At.UTC().Format("2006-01-02 15:04"), strings.Join(figures, "; "))
 }
 
-// addFailedLimits makes each limit of the path that a measurement did not meet a reason of the answer.
-func (r *Report) addFailedLimits(s Survey) {
-	for _, limit := range s.Checked.Limits {
-		ofPath := slices.Contains([]string{LimitMTU, LimitOneWay, LimitLoss, LimitDelay}, limit.Name)
-		isLatency := limit.Name == LimitDelay && limit.Status == Warn // addLatency has judged the measured round trips.
-		if !ofPath || isLatency || (limit.Status != Fail && limit.Status != Warn) {
-			continue
-		}
-
-		r.Reasons = append(r.Reasons, fmt.Sprintf("the connection to site %s, %s: %s", s.Site, limit.Title(), limit.Text))
-		if r.Answer == Good || r.Answer == Unknown {
-			r.Answer = Change
-			r.Text = "the connection to site " + s.Site + " does not meet the requirements of Corosync"
-		}
-		if limit.Status == Fail && limit.Cure == "" {
-			r.Answer = Bad
-		}
-	}
+// unsurveyed returns the sites that a change adds to the cluster, and to which nothing was measured.
+func (j *judge) unsurveyed(changed *Cluster) []string {
+	return slices.DeleteFunc(changed.sites(), func(site string) bool {
+		return slices.Contains(j.Cluster.sites(), site) || slices.ContainsFunc(j.Surveys, func(s Survey) bool { return s.Site == site })
+	})
 }
 
 // askForSurveys asks to measure the path to each new site of which nothing is measured.
 func (j *judge) askForSurveys(r *Report) {
-	for _, site := range r.Last().cluster.sites() {
-		surveyed := slices.ContainsFunc(j.Surveys, func(s Survey) bool { return s.Site == site })
-		if !surveyed && !slices.Contains(j.Cluster.sites(), site) {
-			r.Next = append(r.Next, fmt.Sprintf("the latency and packet loss to site %s are only assumed: measure them with "+
-				"'quorumwatch check --peer %[1]s=ADDRESS --for 10m --json > %[1]s.json', and add --measured %[1]s.json", site))
-		}
+	for _, site := range j.unsurveyed(r.Last().cluster) {
+		r.Next = append(r.Next, fmt.Sprintf("the latency and packet loss to site %s are only assumed: for a GO or NO-GO, start 'quorumwatch reflect' there, "+
+			"and run the command that it prints with these flags: %s", site, r.Last().Name))
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"html/template"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
@@ -23,10 +24,12 @@ li, tr { break-inside: avoid; }
 h2 { break-after: avoid; }
 `
 
-var requestPage = template.Must(page.NewTemplate(requestStyle).Funcs(template.FuncMap{"capital": format.Capital}).Parse(`
-{{- define "steps"}}<ol>{{range .}}<li>{{capital .Text}}.{{range .Commands}}<pre>{{.}}</pre>{{end}}</li>
-{{end}}</ol>{{end -}}
-{{head (print "quorumwatch advise: " .Answer)}}
+// stepsTemplate defines the template "steps", for a list of manual.Step.
+const stepsTemplate = `{{define "steps"}}<ol>{{range .}}<li>{{capital .Text}}.{{range .Commands}}<pre>{{.}}</pre>{{end}}</li>
+{{end}}</ol>{{end}}`
+
+var requestPage = template.Must(page.NewTemplate(requestStyle).Funcs(template.FuncMap{"capital": format.Capital}).Parse(stepsTemplate + `
+{{- if .Procedure}}{{head (print "quorumwatch plan: " .Text)}}{{else}}{{head (print "quorumwatch advise: " .Answer)}}{{end}}
 <h1 class="{{.Answer}}">{{if .Proposals}}Change request{{else}}quorumwatch advise{{end}}: {{.Text}}</h1>
 <p>{{with .Cluster}}Cluster {{.}}, {{end}}{{.At.UTC.Format "2006-01-02 15:04 UTC"}}</p>
 {{with .Reasons}}<h2>Why</h2>{{range .}}<p>{{capital .}}.</p>{{end}}{{end}}
@@ -53,8 +56,16 @@ var requestPage = template.Must(page.NewTemplate(requestStyle).Funcs(template.Fu
 </html>
 `))
 
-// writeRequestPage writes the answer of advise as a page that can be printed, and needs no other file.
+// writeRequestPage writes the answer of advise, or the procedure of plan, as a page that can be printed, and needs no other file.
 func writeRequestPage(w io.Writer, r *whatif.Report) error {
+	if p := r.Procedure; p != nil {
+		request := *r
+		request.Text, request.Proposals, request.Recommendation = p.Text, []whatif.Proposal{*p}, nil
+		request.Reasons = slices.Concat([]string{r.Comparison(), "afterwards, " + r.Text}, r.Reasons)
+		request.Reasons = slices.DeleteFunc(request.Reasons, func(reason string) bool { return reason == "" })
+		r = &request
+	}
+
 	return requestPage.Execute(w, struct {
 		*whatif.Report
 		Cluster string

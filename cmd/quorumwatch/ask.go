@@ -21,7 +21,7 @@ import (
 type question struct {
 	*process
 	json, nagios, diff bool // formats other than text
-	yaml, html         bool // yaml only of check, html of check and advise
+	yaml, html         bool // yaml only of check, html of check, advise and plan
 	columns            int
 	all                bool // list every case
 
@@ -153,6 +153,9 @@ func addDiffs(r *whatif.Report) {
 	for i, p := range r.Proposals {
 		r.Proposals[i].Diff = diffOf(p.Before, p.After)
 	}
+	if p := r.Procedure; p != nil {
+		p.Diff = diffOf(p.Before, p.After)
+	}
 }
 
 // isText reports whether the answer is text for the user at the terminal.
@@ -166,6 +169,8 @@ func (q *question) write(r *whatif.Report) error {
 		return text.JSON(q.out, r)
 	case q.yaml:
 		return writeYAML(q.out, r)
+	case q.html && r.Site != nil:
+		return writeSitePage(q.out, r)
 	case q.html && r.Check == nil:
 		return writeRequestPage(q.out, r)
 	case q.html:

@@ -39,6 +39,7 @@ type checkFlags struct {
 	port          uint16
 	sites, set    []string
 	soak          soakFlags
+	site          siteFlags
 }
 
 func newCheckCommand(p *process) *cobra.Command {
@@ -61,7 +62,10 @@ agent or 'quorumwatch reflect'. Ctrl-C ends a measurement early, and prints the 
 --burst is a quick test with 10,000 small and 10,000 full-size probes, a millisecond apart.
 --soak is a long test. It saves its results in a file, so the same command continues it after
 Ctrl-C or a restart.
---peer tests the network to a site that has not joined yet. Run 'quorumwatch reflect' there.
+
+--peer answers whether the cluster may be stretched to another site. Run 'quorumwatch reflect'
+there, which prints the command, and name the planned nodes with --add-node or --move. The verdict
+is GO (exit status 0), NO-GO (1 or 2), or UNDECIDED (3) with what is still to be measured.
 
 For monitoring, use 'quorumwatch status', which prints the current state of a cluster.`,
 		Example: `  quorumwatch check
@@ -69,6 +73,8 @@ For monitoring, use 'quorumwatch status', which prints the current state of a cl
   quorumwatch check --for 10m --json > monday.json
   quorumwatch check --burst
   quorumwatch check --soak 24h
+  quorumwatch check --peer south=198.51.100.7 --peer south/1=203.0.113.7 --for 2m \
+      --code K7QPA-AAAAA-BBBBB-CCCCC --move pve3:south,pve4:south --qdevice 192.0.2.9
   quorumwatch check --peer site-b=198.51.100.7 --plan planned-corosync.conf \
       --code K7QPA-AAAAA-BBBBB-CCCCC
   quorumwatch check --trace day.trace`,
@@ -88,8 +94,9 @@ For monitoring, use 'quorumwatch status', which prints the current state of a cl
 	addCorosyncConfig(p, cmd, &f.config, "corosync.conf `file` (default: this node's)")
 	f.agent.register(p, cmd, "use the measurements of the agent at this `host`")
 	flags.StringVar(&f.plan, "plan", "", "`file` with the planned corosync.conf")
-	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a node that will join: `name=address`, or name/1=address for link 1; repeatable")
+	flags.StringArrayVar(&f.peers, "peer", nil, "test the path to a site or node that will join: `name=address`, or name/1=address for link 1; repeatable")
 	f.registerPeer(cmd)
+	f.site.register(cmd)
 	flags.StringArrayVar(&f.sites, "site", nil, "`site`s: a=node,node; repeatable (default: as configured, else found from round-trip times)")
 	flags.BoolVar(&f.healthy, "healthy", false, "evaluate failures in a cluster in which everything works, instead of from the current state")
 	flags.StringArrayVar(&f.set, "set", nil, setUsage)
@@ -99,7 +106,7 @@ For monitoring, use 'quorumwatch status', which prints the current state of a cl
 		if f.length < 2*time.Second && f.length != 0 {
 			return nil, usage("the minimum is 2s", "--for %v is too short", f.length)
 		}
-		if err := f.soak.validate(cmd); err != nil {
+		if err := cmp.Or(f.soak.validate(cmd), f.site.validate(flags)); err != nil {
 			return nil, err
 		}
 		f.own = f.own || slices.ContainsFunc(probing, flags.Changed)
@@ -111,10 +118,14 @@ For monitoring, use 'quorumwatch status', which prints the current state of a cl
 			in.Cure = searchCure(in.Trace, in.Cluster)
 		}
 		in.Changes, in.Recommend = changesOf(f.set), true
-		in.PeerFlags = peerFlags(flags, q.isText())
 
+		var r *whatif.Report
 		shown := q.startProgress(modelling)
-		r, err := whatif.Check(in)
+		if len(f.peers) > 0 {
+			r, err = f.checkSite(ctx, q, flags, in)
+		} else {
+			r, err = whatif.Check(in)
+		}
 		shown.end()
 
 		if err == nil && q.isText() && !all {
@@ -266,6 +277,13 @@ func (f *checkFlags) measure(ctx context.Context, q *question, h *measure.Host, 
 				"--burst needs authentication: the other end answers only 500 unauthenticated probes a second, and the others would count as lost")
 		}
 		c.Interval, c.Burst = time.Millisecond, 10_000
+	}
+	if len(f.peers) > 0 {
+		finish, err := f.approach(ctx, q, h, c, cluster)
+		if err != nil {
+			return in, err
+		}
+		defer finish()
 	}
 	shown := q.startProgress("probing " + format.Count(len(targets), "path"))
 	c.Progress = func(x measure.Progress) {

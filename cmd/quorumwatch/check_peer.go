@@ -87,6 +87,7 @@ func (f *checkFlags) joined(ctx context.Context, h *measure.Host) (c whatif.Clus
 			changes.Add = slices.DeleteFunc(changes.Add, func(text string) bool {
 				return slices.ContainsFunc(h.Conf.Nodes, func(n corosync.Node) bool { return strings.HasPrefix(text, n.Name+":") })
 			})
+			changes.Links = f.site.changes.Links
 			c, err = c.With(changes)
 		}
 	default:
@@ -131,15 +132,11 @@ func ownName(sites map[string]string, peers []peer) string {
 	return name
 }
 
-// peerFlags returns the flags with which the user can repeat a measurement with --peer, or "" for any other. An answer
-// that is saved or sent on does not get the code.
+// peerFlags returns the flags with which the user can repeat a measurement with --peer. An answer that is
+// saved or sent on does not get the code.
 func peerFlags(flags *pflag.FlagSet, withCode bool) string {
-	if !flags.Changed("peer") {
-		return ""
-	}
-
 	var words []string
-	for _, name := range []string{"peer", "code", "key-file", "open", "port", "corosync-config", "plan", "site", "set"} {
+	for _, name := range slices.Concat([]string{"peer", "code", "key-file", "open", "port", "corosync-config", "plan", "site", "set", "state"}, siteFlagNames) {
 		f := flags.Lookup(name)
 		list, isList := f.Value.(pflag.SliceValue)
 

@@ -36,6 +36,9 @@ working link. If you specify a change, it compares the current cluster with the 
 --move, it checks every stage of the move and recommends an order. If the cluster has Ceph, it shows
 the failures that leave Ceph without quorum.
 
+With --add-link, plan prints the changed corosync.conf and the steps to add a link to the running
+cluster. With --measured, it gives the same verdict on a new site as 'quorumwatch check --peer'.
+
 On a node, and with --agent, failures start from the current state: the members, links and QDevice
 that work now. Otherwise they start from a healthy cluster. The answer says which state was used.
 
@@ -50,6 +53,7 @@ and so is the loss of the failed nodes, or of the smaller side of a network part
   quorumwatch plan --site a:3,b:3 --links 2 --qdevice 192.0.2.9   # without and with a QDevice
   quorumwatch plan --site a:5 --links 2 --move a4:b,a5:b          # in which order?
   quorumwatch plan corosync.conf --add-node pve6 --set totem.token_coefficient=125
+  quorumwatch plan --add-link pve1=10.0.1.1,pve2=10.0.1.2,pve3=10.0.1.3
   quorumwatch plan --site a:2,b:2,c:1 --links 2 --loss 1% --rtt a-b=8ms --rtt /1=20ms`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
@@ -85,6 +89,7 @@ and so is the loss of the failed nodes, or of the smaller side of a network part
 	flags.StringArrayVar(&f.Changes.Remove, "remove-node", nil, "remove this `node`")
 	flags.StringArrayVar(&f.Changes.Votes, "votes", nil, "set the votes of a node: `node=n`")
 	flags.IntVar(&f.Changes.Links, "links", 0, "`number` of knet links (default: as configured; 1 without a configuration)")
+	flags.StringArrayVar(&f.Changes.AddLink, "add-link", nil, "add a link with these addresses, and print the steps: `node=address,...`")
 	flags.StringVar(&f.Changes.Device, "qdevice", "", "add a QDevice, set up as by pvecm: `host[:algorithm]`")
 	flags.BoolVar(&f.NoDevice, "no-qdevice", false, "remove the QDevice")
 	flags.StringVar(&f.DeviceSite, "qdevice-site", "", "the QDevice's server is at this `site` (default: a separate site)")
@@ -106,9 +111,15 @@ and so is the loss of the failed nodes, or of the smaller side of a network part
 		if flags.Changed("links") && f.Changes.Links == 0 {
 			return nil, usage("leave it out to keep the configured links", "--links 0: a cluster needs a link")
 		}
+		if q.html && len(f.Changes.AddLink)+len(f.Measured) == 0 {
+			return nil, usage("use --json for other answers", "--html needs --add-link or --measured")
+		}
 		in, err := f.input(ctx, p)
 		if err != nil {
 			return nil, err
+		}
+		if len(f.Changes.AddLink) > 0 && in.Cluster.Conf.File == whatif.Planned {
+			return nil, usage("use --links for a cluster that does not exist yet", "--add-link needs a corosync.conf")
 		}
 		if flags.Changed("guests") {
 			for i := range in.Cluster.Nodes {
@@ -125,10 +136,14 @@ and so is the loss of the failed nodes, or of the smaller side of a network part
 		return r, nil
 	})
 	flags.BoolVar(&q.all, "all", false, "also print the timers, the simulation results and double failures, and list every failure separately")
-	flags.BoolVar(&f.print, "print-conf", false, "print only the corosync.conf that --set makes, with the next config_version")
-	for _, other := range []string{"json", "move", "add-node", "remove-node", "links", "qdevice", "no-qdevice", "status"} {
+	flags.BoolVar(&f.print, "print-conf", false, "print only the corosync.conf that --set or --add-link makes, with the next config_version")
+	flags.BoolVar(&q.html, "html", false, "print the steps of --add-link, or the verdict of --measured, as a self-contained, printable HTML page")
+	cmd.MarkFlagsMutuallyExclusive("print-conf", "json", "html")
+	for _, other := range []string{"move", "add-node", "remove-node", "links", "qdevice", "no-qdevice", "status"} { // These are more than an edit of the file.
 		cmd.MarkFlagsMutuallyExclusive("print-conf", other)
+		cmd.MarkFlagsMutuallyExclusive("add-link", other)
 	}
+	cmd.MarkFlagsMutuallyExclusive("add-link", "measured")
 
 	answer := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

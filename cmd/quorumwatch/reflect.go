@@ -48,9 +48,9 @@ traffic.`,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&listen, "listen", nil, "`address` of this host to answer on; repeatable (default: all except loopback and link-local addresses)")
+	flags.StringArrayVar(&listen, "listen", nil, "`address` of this host to answer on; repeat it for each link, in their order (default: all except loopback and link-local addresses)")
 	flags.Uint16Var(&port, "port", probe.DefaultPort, "UDP `port`")
-	flags.StringVar(&name, "name", "", "`name` of this node in the printed command (default: the host name)")
+	flags.StringVar(&name, "name", "", "`name` of this site or node in the printed command (default: the host name)")
 	flags.StringVar(&code, "code", "", "use this `code` instead of a new one: at least 16 letters and digits")
 	flags.StringVar(&keyFile, "key-file", "", "`file` with a key that both ends have")
 	flags.BoolVar(&open, "open", false, "answer probes without authentication: anyone can then forge the result")
@@ -167,16 +167,8 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 	if port := all[0].port; port != probe.DefaultPort {
 		how += fmt.Sprintf(" --port %d", port)
 	}
-	fmt.Fprint(p.out, "\nrun this at the other end:\n\n")
-	for _, a := range addrs[:min(len(addrs), 4)] {
-		fmt.Fprintf(p.out, "  quorumwatch check --peer %s %s\n", input.ShellWord(name+"="+a), how)
-	}
-	if len(addrs) > 1 {
-		fmt.Fprintf(p.out, "\nor, for two links at once:\n\n  quorumwatch check --peer %s --peer %s %s\n",
-			input.ShellWord(name+"="+addrs[0]), input.ShellWord(name+"/1="+addrs[1]), how)
-	}
-	fmt.Fprintf(p.out, "\nor, to monitor the path: quorumwatch mesh %s %s\n", input.ShellWord(addrs[0]), how)
-	fmt.Fprintln(p.out, "\nadd --plan FILE for a planned corosync.conf. Press Ctrl-C to stop.")
+	fmt.Fprint(p.out, checkInstructions(name, addrs, how))
+	fmt.Fprintf(p.out, "\nto monitor the path instead, run: quorumwatch mesh %s %s\nPress Ctrl-C to stop.\n", input.ShellWord(addrs[0]), how)
 	if !c.Key.Authenticated() {
 		fmt.Fprintln(p.out, "not authenticated: anyone who can send packets to this host can forge the result")
 	}
@@ -192,6 +184,28 @@ func runReflect(ctx context.Context, p *process, c probe.Config, name, how strin
 		}
 	}
 	return nil
+}
+
+// checkInstructions returns the command that tests this site from a node, with one address for each link, and how to complete it.
+func checkInstructions(name string, addrs []string, how string) string {
+	const usualLinks = 2
+
+	command := "quorumwatch check --peer " + input.ShellWord(name+"="+addrs[0])
+	if len(addrs) > 1 {
+		command += " --peer " + input.ShellWord(name+"/1="+addrs[1])
+	}
+
+	text := "\nto learn whether the cluster may be stretched to this site, run this on one of its nodes:\n\n  " + command + " " + how + " --for 2m\n\n" +
+		"add what you plan: --add-node NAME:SITE for each new node, --move NODE:SITE for each node that\nmoves here, and --qdevice HOST for a QDevice.\n"
+
+	switch {
+	case len(addrs) == usualLinks:
+		text += "The first address must be that of link 0, and the second that of link 1.\n"
+	case len(addrs) > usualLinks:
+		text += "This host has more addresses. If those are not the ones of links 0 and 1, name the right ones\nwith --listen, in that order.\n"
+	}
+
+	return text
 }
 
 // reflectOn returns the addresses to answer on.

@@ -12,6 +12,9 @@ import (
 // Summary writes the answer of check on one screen: the verdict, the things to change, the next step, and what was
 // measured. Its last line is more, which says where the rest is. WhatIf writes all of it.
 func Summary(w io.Writer, r *whatif.Report, columns int, more string) error {
+	if r.Site != nil {
+		return siteSummary(w, r, columns, more)
+	}
 	if r.Check == nil { // Corosync refuses the file.
 		return WhatIf(w, r, columns, false)
 	}

@@ -18,10 +18,19 @@ import (
 // what to do, then what that rests on. With all, it adds the tables of the model, and does not combine similar failures.
 func WhatIf(w io.Writer, r *whatif.Report, columns int, all bool) error {
 	a := &answerWriter{Report: r, Columns: columns, all: all}
-	a.Wrap(r.Label(), labels, r.Text)
-	a.todo()
-	a.beside("NEXT", r.Next)
-	a.beside("why", r.Reasons)
+
+	switch {
+	case r.Site != nil && !a.showsModel():
+		return siteSummary(w, r, columns, "--all shows every failure and the simulation results; --html prints this verdict as a page")
+	case r.Site != nil:
+		a.site()
+		a.list("why", r.Reasons)
+	default:
+		a.Wrap(r.Label(), labels, r.Text)
+		a.todo()
+		a.beside("NEXT", r.Next)
+		a.beside("why", r.Reasons)
+	}
 
 	if len(r.Settings) == 0 { // Corosync refuses the file
 		a.proposals()
@@ -58,10 +67,15 @@ func (a *answerWriter) isPlan() bool {
 
 // settings writes the proposals, the cluster and its figures.
 func (a *answerWriter) settings() {
-	if a.isPlan() { // Its proposals have no steps, so they fit on the first screen.
+	if a.isPlan() || a.Site != nil {
 		a.way()
+	}
+	if a.isPlan() { // Its proposals have no steps, so they fit on the first screen.
 		a.weak()
 		a.proposals()
+	}
+	if a.Procedure != nil {
+		a.procedure(*a.Procedure)
 	}
 
 	a.Line("")

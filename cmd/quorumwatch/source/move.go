@@ -1,6 +1,7 @@
 package source
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,10 +14,11 @@ import (
 // firstSite is the name of the site from which nodes move if the cluster has no sites, as in check --peer.
 const firstSite = "here"
 
-// placeForMove gives a site to a cluster that has none, if nodes are to leave it.
+// placeForMove gives a site to a cluster that has none, if nodes are to leave it, or to join at another site.
 func (p *Plan) placeForMove(c *whatif.Cluster) (err error) {
 	hasSites := slices.ContainsFunc(c.Nodes, func(n model.Node) bool { return n.Site != "" })
-	if len(p.Changes.Move) == 0 || hasSites {
+	joinsElsewhere := slices.ContainsFunc(p.Changes.Add, func(text string) bool { return strings.Contains(text, ":") })
+	if len(p.Changes.Move) == 0 && !joinsElsewhere || hasSites {
 		return nil
 	}
 
@@ -48,7 +50,7 @@ func (p *Plan) surveys(c *whatif.Cluster) (all []whatif.Survey, err error) {
 	return all, nil
 }
 
-// readSurveys reads FILE, in which each peer has the name of its site, or SITE=FILE, in which all peers are at that site.
+// readSurveys reads FILE, in which each peer has the name of its site or of a node, or SITE=FILE, in which all peers are at that site.
 func readSurveys(text string, c *whatif.Cluster) (surveys []whatif.Survey, err error) {
 	isSite := func(name string) bool {
 		return slices.ContainsFunc(c.Nodes, func(n model.Node) bool { return n.Site == name })
@@ -74,17 +76,59 @@ func readSurveys(text string, c *whatif.Cluster) (surveys []whatif.Survey, err e
 	}
 
 	for _, path := range answer.Paths {
-		if !isSite(path.Peer) {
-			return nil, input.Errorf("name the site that it is at: --measured SITE="+file, "%s: its peer %q is not named after a site", file, path.Peer)
+		if siteOfPeer(c, path.Peer) == "" {
+			return nil, input.Errorf("name the site that it is at: --measured SITE="+file, "%s: its peer %q is not named after a site or a node", file, path.Peer)
 		}
-		if slices.ContainsFunc(surveys, func(s whatif.Survey) bool { return s.Site == path.Peer }) {
-			continue
-		}
-
-		checked := answer.Checked
-		checked.Paths = slices.DeleteFunc(slices.Clone(answer.Paths), func(other whatif.Path) bool { return other.Peer != path.Peer })
-		surveys = append(surveys, whatif.Survey{Site: path.Peer, Source: file, Checked: &checked})
 	}
 
-	return surveys, nil
+	return whatif.SurveysOf(&answer.Checked, file, func(peer string) string { return siteOfPeer(c, peer) }), nil
+}
+
+// siteOfPeer returns the site that has a peer's name, or else that of the node with this name, or "".
+func siteOfPeer(c *whatif.Cluster, peer string) string {
+	for _, n := range c.Nodes {
+		if n.Site == peer || n.Name == peer {
+			return n.Site
+		}
+	}
+
+	return ""
+}
+
+// PlacePeers returns the planned cluster, and the site of each peer of check in it. A peer that is named after neither a site
+// nor a node, such as the host on which reflect runs, is at the site that gains nodes, if there is only one.
+func (p *Plan) PlacePeers(ctx context.Context, peers []string) (planned whatif.Cluster, sites map[string]string, err error) {
+	in, err := p.Input(ctx)
+	if err == nil {
+		planned, err = in.Cluster.With(p.allChanges(&in.Cluster))
+	}
+	if err == nil {
+		_, err = whatif.Stand(planned, nil) // It checks the sites of the nodes and of the QDevice.
+	}
+	if err != nil {
+		return planned, nil, err
+	}
+
+	var gaining []string
+	for _, n := range planned.Nodes {
+		if siteOfPeer(&in.Cluster, n.Name) != n.Site && !slices.Contains(gaining, n.Site) {
+			gaining = append(gaining, n.Site)
+		}
+	}
+
+	sites = map[string]string{}
+	for _, peer := range peers {
+		if sites[peer] = siteOfPeer(&planned, peer); sites[peer] == "" && len(gaining) == 1 {
+			sites[peer] = gaining[0]
+		}
+
+		switch site := sites[peer]; {
+		case site == "":
+			return planned, nil, input.Errorf("name each peer after its site, as in --peer SITE=ADDRESS", "--peer %s: its site is unknown", peer)
+		case slices.ContainsFunc(planned.Nodes, func(n model.Node) bool { return n.Name == site }):
+			return planned, nil, input.Errorf("give the site another name", "%s is the name of both a site and a node", site)
+		}
+	}
+
+	return planned, sites, nil
 }
