@@ -81,7 +81,7 @@ func (c *Cluster) readLinkAddrs(texts []string) (map[string]netip.Addr, error) {
 
 		switch {
 		case err != nil:
-			return nil, refuse(hint, "--add-link: %q is not NODE=ADDRESS with an IP address", text)
+			return nil, refuse(hint, "--add-link %s: %q is not an IP address", text, value)
 		case n == nil:
 			return nil, refuse("the nodes are "+c.nodeNames(), "--add-link: no node is named %q", name)
 		case !addr.IsGlobalUnicast() || addr.Zone() != "":

@@ -25,6 +25,7 @@ func (j *judge) addLinkSteps(r *Report) {
 	change, changed := j.appended(Changes{}), r.Last().cluster
 	if len(change.AddLink) > 0 {
 		r.Procedure = j.newLink(changed, change).request()
+		r.Text = "the steps below " + r.Procedure.Text + "; afterwards, " + r.Text
 		return
 	}
 	if j.Cluster.Conf.File == Planned {
@@ -127,7 +128,7 @@ func (l *newLink) linkRisks() []string {
 		use,
 		"A reload cannot change an address. To correct one, roll back, and add the link again.",
 		"knet limits its packets on all links to the smallest MTU of any link. A link that silently drops large packets looks connected, " +
-			"but cannot take over; the ping in the steps detects that.",
+			"but may fail when it has to take over; the ping in the steps detects that.",
 	}
 
 	old := lint.Check(lint.Input{Config: l.from.Conf})

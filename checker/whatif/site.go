@@ -178,21 +178,24 @@ func (s *site) conclude() {
 
 	where := format.Plural(len(a.Sites), "site ", "sites ") + format.List(a.Sites)
 	switch failed, open := a.names(Fail), a.names(NotKnown); {
+	case len(s.answered()) == 0:
+		// Without any answer the run itself has failed, and its exit status must say so.
+		a.Verdict, s.Answer, s.Text = Undecided, Unknown, "not enough data: no peer answered"
 	case len(failed) > 0:
 		a.Verdict, s.Text = NoGo, fmt.Sprintf("do not stretch the cluster to %s yet; not met: %s", where, strings.Join(failed, ", "))
 		if s.Answer != Bad {
 			s.Answer = Change
 		}
+		if slices.ContainsFunc(s.surveys, func(x Survey) bool { return x.isBeyondCure() }) {
+			s.Answer = Bad
+		}
 	case len(open) > 0:
 		a.Verdict, s.Text = Undecided, fmt.Sprintf("nothing rules out %s so far; still to be measured: %s", where, strings.Join(open, ", "))
-		if len(s.answered()) == 0 {
-			s.Text = "not enough data: no peer answered"
-		}
 		s.Answer = Unknown
 	default:
 		a.Verdict, s.Answer, s.Text = Go, Good, fmt.Sprintf("the cluster can be stretched to %s: all %d criteria are met", where, len(a.Criteria))
 	}
-	if a.Verdict != NoGo && !s.assumed {
+	if len(a.names(Fail)) == 0 && !s.assumed {
 		a.Order = s.orderSteps()
 	}
 

@@ -110,6 +110,11 @@ func (s *Survey) limit(name string) Limit {
 	return Limit{}
 }
 
+// isBeyondCure reports whether the paths have failed a limit that no change of the configuration makes pass.
+func (s *Survey) isBeyondCure() bool {
+	return slices.ContainsFunc([]Limit{s.limit(LimitLoss), s.limit(LimitOneWay)}, func(l Limit) bool { return l.Status == Fail && l.Cure == "" })
+}
+
 // byProbes records a figure of a path, unless too few probes are behind it.
 func (s *site) byProbes(c *Criterion, l leg, figure string, exceeds bool, step string) {
 	switch text := l.String() + ": " + figure; {

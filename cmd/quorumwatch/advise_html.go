@@ -61,8 +61,7 @@ func writeRequestPage(w io.Writer, r *whatif.Report) error {
 	if p := r.Procedure; p != nil {
 		request := *r
 		request.Text, request.Proposals, request.Recommendation = p.Text, []whatif.Proposal{*p}, nil
-		request.Reasons = slices.Concat([]string{r.Comparison(), "afterwards, " + r.Text}, r.Reasons)
-		request.Reasons = slices.DeleteFunc(request.Reasons, func(reason string) bool { return reason == "" })
+		request.Reasons = slices.Concat([]string{r.Text}, r.Reasons)
 		r = &request
 	}
 

@@ -119,6 +119,8 @@ func TestExamplesRun(t *testing.T) {
 				e.words[i] = refusing
 			case i > 0 && e.words[i-1] == "--peer":
 				e.words[i] = "pve5=127.0.0.9" // The file has that node, and no probe leaves this machine.
+			case i > 0 && e.words[i-1] == "--qdevice":
+				e.words[i] = "127.0.0.9" // check would probe it.
 			case strings.HasPrefix(w, "/"):
 			case strings.HasSuffix(w, ".conf"):
 				_ = os.WriteFile(w, conf, 0o600) // what fails here fails below

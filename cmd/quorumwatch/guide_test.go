@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -18,6 +19,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/alerts"
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/internal/testing/conftext"
 	"github.com/quorumwatch/quorumwatch/internal/testing/golden"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -122,6 +124,9 @@ type desk struct {
 	// probePort is the port of reflect on the loopback interface.
 	probePort string
 
+	// serverPort is the port of a TCP server there.
+	serverPort string
+
 	// printed has the new content of each block that was run.
 	printed map[*block]string
 }
@@ -138,7 +143,8 @@ func newDesk(t *testing.T) *desk {
 	t.Cleanup(receiver.Close)
 
 	d := &desk{dir: t.TempDir(), probePort: freePort(t), printed: map[*block]string{}}
-	d.environ = []string{"PATH=" + os.Getenv("PATH"), "TZ=UTC", "LANG=C.UTF-8", "QUORUMWATCH_CONFIG=quorumwatch.yaml"}
+	_, d.serverPort, _ = net.SplitHostPort(receiver.Listener.Addr().String())
+	d.environ = []string{"PATH=" + os.Getenv("PATH"), "TZ=UTC", "LANG=C.UTF-8", "XDG_STATE_HOME=" + d.dir, "QUORUMWATCH_CONFIG=quorumwatch.yaml"}
 
 	trace, err := os.ReadFile("../../examples/demo.trace")
 	if err != nil {
@@ -147,7 +153,11 @@ func newDesk(t *testing.T) *desk {
 
 	for name, content := range map[string]string{
 		"demo.trace": string(trace),
-		"four.conf":  confOfNodes("pve", "pve1", "pve2", "pve3", "pve4"),
+		"one-link.conf": conftext.Conf{
+			Totem: "cluster_name: pve;config_version: 7;ip_version: ipv4-6;secauth: on;token_coefficient: 125",
+			Nodes: []string{"pve1", "pve2", "pve3"}, Links: 1, Interfaces: true,
+		}.String(),
+		"four.conf": confOfNodes("pve", "pve1", "pve2", "pve3", "pve4"),
 		"quorumwatch.yaml": fmt.Sprintf("{state_dir: %q, web: {listen: [%q]}, corosync: {config: %q}, alerts: {proxmox: never, receivers: [{type: ntfy, url: %q}]}}",
 			d.dir, receiver.Listener.Addr(), filepath.Join(d.dir, "none.conf"), receiver.URL+"/topic"),
 	} {
@@ -189,14 +199,19 @@ func (d *desk) runAlone(t *testing.T, b *block) {
 	case "three nodes": // They have guests that HA cannot move.
 		d.ask(t, b, preflightAgents(), "/healthy")
 
-	case "four nodes": // The new site is on the loopback interface.
+	case "one link":
+		d.run(t, b, strings.NewReplacer("plan /etc/pve/corosync.conf", "plan one-link.conf", "plan --", "plan one-link.conf --").Replace)
+
+	case "four nodes": // The new site is on the loopback interface, and the receiver stands for the server of the QDevice.
 		d.run(t, b, strings.NewReplacer(
 			"quorumwatch plan", "quorumwatch plan --corosync-config four.conf",
-			"quorumwatch check", "quorumwatch check --corosync-config four.conf --port "+d.probePort,
+			"quorumwatch check", "quorumwatch check --corosync-config four.conf --port "+d.probePort+" --set quorum.device.net.port="+d.serverPort,
+			"192.0.2.9", "127.0.0.1",
+			"--soak 24h", "--soak 2s",
 			"quorumwatch reflect", "exec quorumwatch reflect --listen 127.0.0.1 --code "+exampleCode+" --port "+d.probePort,
 			"198.51.100.7", "127.0.0.1",
 			"203.0.113.7", "127.0.0.1",
-			"--for 10m", "--for 2s",
+			"--for 2m", "--for 2s",
 		).Replace)
 
 	default:

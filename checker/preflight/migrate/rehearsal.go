@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/preflight"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -153,7 +154,7 @@ func (c *Case) riskOfFence(links []Link) (reason, instead string) {
 
 	whole, paths := Case{report: c.report, from: c.report.Cluster.Nodes, to: c.report.Cluster.Nodes}, Paths(c.report)
 	working := slices.DeleteFunc(slices.Clone(links), func(l Link) bool { return whole.healthy(paths, l.Number) == checker.No })
-	instead = "Give Corosync a link over another port, or disarm HA during the rehearsal: " + proxmox.DisarmPage()
+	instead = "Give Corosync a link over another port ('" + corosync.AddLinkCommand + "' prints the steps), or disarm HA during the rehearsal: " + proxmox.DisarmPage()
 
 	switch {
 	case len(links) < 2:
