@@ -229,8 +229,8 @@ func (s *site) need() time.Duration {
 func (s *site) measureLonger() manual.Step {
 	length := s.need()
 	for _, survey := range s.surveys {
-		if done := survey.Checked.Length.Duration(); done >= length-length/50 && length < wholeDay {
-			length = max(length, 2*done.Round(time.Minute))
+		if lasts(survey.Checked, s.need()) { // It was long enough, and has still left something open.
+			length = max(length, 2*survey.Checked.Length.Duration().Round(s.need()))
 		}
 	}
 
@@ -252,6 +252,10 @@ func (s *site) notCovered() []string {
 
 	if s.planned.Quorum.Device != nil && s.planned.DeviceSite == "" {
 		all = append(all, "The QDevice is assumed to be at a separate site, which the new site reaches without passing through the present one. Check that route from there.")
+	}
+
+	if !s.judged {
+		all = append(all, "Ceph and the present faults of the cluster were not examined. They are if you name the nodes with --add-node or --move.")
 	}
 
 	onProxmox := slices.ContainsFunc(s.surveys, func(x Survey) bool { return x.Checked.HA != NoProxmox })

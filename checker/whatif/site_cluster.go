@@ -116,11 +116,11 @@ func (s *site) votes() Criterion {
 	return c
 }
 
-// joining returns the nodes that the running cluster does not have yet, each with its site.
+// joining returns the nodes that the running cluster does not have yet.
 func (s *site) joining() (nodes []string) {
 	for _, n := range s.planned.Nodes {
 		if s.running != nil && !slices.ContainsFunc(s.running.Nodes, func(old corosync.Node) bool { return old.Name == n.Name }) {
-			nodes = append(nodes, n.Name+" at site "+n.Site)
+			nodes = append(nodes, n.Name)
 		}
 	}
 
@@ -183,7 +183,7 @@ func (s *site) orderSteps() (steps []manual.Step) {
 
 	off, on := "stop anything that would fence a node, such as Pacemaker and SBD", "start fencing again"
 	if onProxmox {
-		off, on = "disarm HA, because a failure between the sites could get all nodes fenced until the last of these nodes and votes is there: "+proxmox.DisarmPage(), "arm HA again"
+		off, on = "disarm HA: until all planned nodes and votes are there, a failure between the sites could get all nodes fenced. See "+proxmox.DisarmPage(), "arm HA again"
 	}
 
 	if s.others != "" {
@@ -196,7 +196,7 @@ func (s *site) orderSteps() (steps []manual.Step) {
 		add("remove the present QDevice", "qdevice remove")
 	}
 	if len(joining) > 0 {
-		add("join "+format.List(joining)+format.Plural(len(joining), ", with an address on each link", ", one at a time, each with an address on each link"), "")
+		add("join "+format.List(joining)+" to the cluster"+format.Plural(len(joining), "", ", one at a time")+", with an address on every link", "")
 	}
 	if device != nil && !keepsDevice {
 		add("set up the QDevice, and check that it votes", "qdevice setup "+input.ShellWord(device.Host))
@@ -240,7 +240,7 @@ func (s *site) rest(othersPass bool) Criterion {
 	}
 
 	// Judge knows more reasons than weak points, such as Ceph monitors that it could not examine.
-	if c.Status == "" && othersPass && s.judged && s.Answer != Good {
+	if c.Status == "" && s.judged && (s.Answer == Unknown || s.Answer != Good && othersPass) {
 		status := Fail
 		if s.Answer == Unknown {
 			status = NotKnown
@@ -254,7 +254,7 @@ func (s *site) rest(othersPass bool) Criterion {
 	}
 
 	if c.Status == "" {
-		c.add(Pass, "none was found")
+		c.add(Pass, "no fault and no weak point")
 	}
 
 	return c

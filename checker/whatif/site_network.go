@@ -247,15 +247,16 @@ func (s *Survey) exit(link int) nic.Interface {
 
 // mtu compares the largest packet that passes with the largest that knet will try to send.
 func (s *site) mtu() Criterion {
-	c := Criterion{Name: CriterionMTU, Source: "corosync.conf(5), knet_mtu: knet uses the largest size that it discovers",
+	c := Criterion{Name: CriterionMTU, Source: "quorumwatch: Corosync stalls if its large packets are lost; knet_mtu in corosync.conf(5)",
 		Limit: "packets as large as the MTU of the interface pass in both directions"}
 	if size := s.planned.Conf.NetMTU; size > 0 {
 		c.Limit = fmt.Sprintf("packets of %d bytes (totem.knet_mtu) pass in both directions", size)
 	}
-	lower := manual.Do("make the whole path carry that size, or lower the MTU of the link's interfaces on all nodes")
 
 	return s.onEachPath(c, func(c *Criterion, l leg) {
 		needed, sizes := cmp.Or(s.planned.Conf.NetMTU, l.exit(l.Link).MTU, l.FullBytes), l.approach().Sizes
+		lower := manual.Do(fmt.Sprintf("make link %d carry packets of %d bytes, or lower the MTU of its interfaces on all nodes", l.Link, needed))
+
 		var found PathSize
 		if i := slices.IndexFunc(sizes, func(x PathSize) bool { return x.Node == l.Node && x.Link == l.Link }); i >= 0 {
 			found = sizes[i]
@@ -319,6 +320,9 @@ func (s *site) device() Criterion {
 	return c
 }
 
+// lasts reports whether a measurement has some length, apart from the few probes that its ends may lack.
+func lasts(m *Checked, length time.Duration) bool { return m.Length.Duration() >= length-length/50 }
+
 // length examines whether the measurement is long enough, and whether it is one of Corosync's networks.
 func (s *site) length() Criterion {
 	needed := s.need()
@@ -335,10 +339,8 @@ func (s *site) length() Criterion {
 			text, lacksLoad = text+", with "+format.Count(len(m.Load), "job"), len(m.Load) == 0
 		}
 
-		if m.Length.Duration() < needed-needed/50 {
+		if !lasts(m, needed) || lacksLoad {
 			c.add(NotKnown, text, s.measureLonger())
-		} else if lacksLoad {
-			c.add(NotKnown, text, manual.Do("continue the measurement with a longer --soak, and run a backup or migration meanwhile"))
 		} else {
 			c.add(Pass, text)
 		}

@@ -16,10 +16,20 @@ table { width: 100%; table-layout: fixed; border-collapse: collapse; }
 th, td, td:first-child { padding-right: 10px; border-color: var(--line); white-space: normal; overflow-wrap: anywhere; }
 th:nth-child(1) { width: 13%; } th:nth-child(2) { width: 9%; } th:nth-child(3) { width: 32%; } th:nth-child(4) { width: 24%; }
 .pass { color: var(--ok); } .fail { color: var(--crit); }
+td div + div { margin-top: 3px; }
 .facts p { margin: 0; max-width: none; }
+@media screen and (max-width: 700px) {
+  table, tbody, tr, td { display: block; }
+  tr:first-child { display: none; }
+  tr { padding: 8px 0; border-bottom: 1px solid var(--line); }
+  td, td:first-child { padding: 1px 0; border: 0; }
+  td:nth-child(4)::before { content: "Limit: "; } td:nth-child(5)::before { content: "Source: "; }
+}
 @page { margin: 12mm; }
 @media print {
   body { font-size: 9.5px; line-height: 1.3; }
+  table { font-size: 9px; }
+  td div + div { margin-top: 1px; }
   h1 { margin: 0 0 6px; font-size: 15px; }
   h2 { margin: 8px 0 2px; font-size: 11px; }
   p, li { max-width: none; margin-bottom: 1px; }

@@ -36,7 +36,11 @@ func (a *answerWriter) site() {
 		a.Wrap(labelOf(c.Status), labels, c.Name)
 		row := func(name, text string) { a.Wrap(strings.Repeat(" ", labels)+name, column, text) }
 
-		row("found", strings.Join(c.Measured, "; "))
+		name := "found"
+		for _, text := range c.Measured {
+			row(name, text)
+			name = ""
+		}
 		row("limit", c.Limit)
 		row("source", c.Source)
 	}
@@ -60,6 +64,10 @@ func SiteFacts(r *whatif.Report) (facts [][2]string) {
 		if fact.label == "cluster" || fact.label == "ceph" || fact.label == "state" {
 			facts = append(facts, [2]string{fact.label, fact.text})
 		}
+	}
+
+	for _, note := range r.Notes {
+		facts = append(facts, [2]string{"note", note})
 	}
 
 	if r.Check == nil {
