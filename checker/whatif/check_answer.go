@@ -190,8 +190,8 @@ func (c *check) wordLack() (text string, next []NextStep) {
 	}
 
 	step := c.measureLonger()
-	if links := c.unprobed(); len(links) > 0 {
-		step = NextStep{Text: fmt.Sprintf("measure link %d too", links[0])}
+	if len(c.unprobed()) > 0 {
+		step = NextStep{Text: "measure that link too"}
 	}
 	return text, []NextStep{step}
 }

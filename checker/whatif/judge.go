@@ -144,6 +144,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 	}
 	for _, s := range r.Settings {
 		j.Network.sites = append(j.Network.sites, s.cluster.sites()...)
+		j.Network.links = append(j.Network.links, s.cluster.Links...)
 	}
 	if err := j.addSurveys(last.cluster); err != nil {
 		return nil, err

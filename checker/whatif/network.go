@@ -24,7 +24,9 @@ type Network struct {
 	RTT  []string // round-trip times; default: withinSite and betweenSites
 	Loss []string // ratio of packets lost independently in each direction; default: none
 
-	sites []string // that the cluster has before or after a change; they may be named, too
+	// The cluster has these before or after a change, so they may be named, too.
+	sites []string
+	links []model.Link
 }
 
 // impaired reports whether the network can cost the token, so that the model has to run on it.
@@ -75,7 +77,7 @@ func (n Network) of(c *Cluster) (paths, error) {
 			if err != nil {
 				return err
 			}
-			fits, err := c.place(flag, where, n.sites)
+			fits, err := c.place(flag, where, n)
 			if err != nil {
 				return err
 			}
@@ -146,14 +148,14 @@ func (n Network) describe(c *Cluster) string {
 	return text + "; "
 }
 
-// place parses the part of an assumption that selects paths. It may also name other sites than the cluster has.
-func (c *Cluster) place(flag, text string, others []string) (fits func(trace.Path) bool, err error) {
+// place parses the part of an assumption that selects paths. It may also name the other sites and links of a Network.
+func (c *Cluster) place(flag, text string, others Network) (fits func(trace.Path) bool, err error) {
 	pair, number, hasLink := strings.Cut(text, "/")
 	number = input.LinkNumber(number)
-	if hasLink && !slices.ContainsFunc(c.Links, func(l model.Link) bool { return fmt.Sprint(l.Number) == number }) {
+	if hasLink && !slices.ContainsFunc(slices.Concat(c.Links, others.links), func(l model.Link) bool { return fmt.Sprint(l.Number) == number }) {
 		return nil, refuse(flag+" /1=... is for link 1", "%s: %q is not a link of the cluster", flag, number)
 	}
-	sites := slices.Compact(slices.Sorted(slices.Values(append(c.sites(), others...))))
+	sites := slices.Compact(slices.Sorted(slices.Values(append(c.sites(), others.sites...))))
 	between := func(fits func(a, b string) bool) func(trace.Path) bool {
 		return func(p trace.Path) bool {
 			from, to := c.Ends(p)
