@@ -12,6 +12,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/internal/manual"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 )
 
 // This file answers whether a cluster may be stretched to a site. check --peer and plan --measured both end here.
@@ -254,6 +255,12 @@ func (s *site) notCovered() []string {
 		all = append(all, "The QDevice is assumed to be at a separate site, which the new site reaches without passing through the present one. Check that route from there.")
 	}
 
+	hidesPorts := func(x Survey) bool {
+		return slices.ContainsFunc(x.approach().Interfaces, func(i nic.Interface) bool { return len(i.Ports) == 0 })
+	}
+	if slices.ContainsFunc(s.surveys, hidesPorts) {
+		all = append(all, "The physical ports of some links are unknown, as in a virtual machine. They are assumed to be separate.")
+	}
 	if !s.judged {
 		all = append(all, "Ceph and the present faults of the cluster were not examined. They are if you name the nodes with --add-node or --move.")
 	}

@@ -75,7 +75,12 @@ func (s *site) independence() Criterion {
 				c.add(NotKnown, fmt.Sprintf("the interface of link %d is unknown", link.Number), s.measureAgain())
 				continue
 			}
-			c.add(Pass, fmt.Sprintf("link %d leaves through %s", link.Number, exit.Name))
+
+			text := fmt.Sprintf("link %d leaves through %s", link.Number, exit.Name)
+			if len(exit.Ports) == 0 {
+				text += ", whose physical port is unknown"
+			}
+			c.add(Pass, text)
 
 			for _, other := range s.planned.Links[:k] {
 				if exit.SharesSwitch(survey.exit(other.Number)) {

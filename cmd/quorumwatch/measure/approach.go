@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/host"
 	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
+	"github.com/quorumwatch/quorumwatch/probe/nic"
 	"github.com/quorumwatch/quorumwatch/probe/tcpprobe"
 )
 
@@ -49,12 +50,28 @@ func (h *Host) Approach(ctx context.Context, c Config, planned *corosync.Config,
 		searches.Wait()
 
 		return whatif.Approach{
-			Interfaces: h.lint(c.Targets).Interfaces,
+			Interfaces: h.exits(c.Targets),
 			Sizes:      slices.DeleteFunc(sizes, func(s whatif.PathSize) bool { return s.Largest == 0 }),
 			Detours:    h.detours(c.Targets),
 			Device:     stopDevice(),
 		}
 	}
+}
+
+// exits returns the interface of each link. Unlike Corosync's links, those of a measurement can have the same local address.
+func (h *Host) exits(targets []Target) []nic.Interface {
+	byAddress, byLink := h.lint(targets).Interfaces, []nic.Interface{}
+
+	for _, t := range targets {
+		i := slices.IndexFunc(byAddress, func(x nic.Interface) bool { return x.Address == t.Local })
+		if i >= 0 && !slices.ContainsFunc(byLink, func(x nic.Interface) bool { return x.Link == t.Link }) {
+			exit := byAddress[i]
+			exit.Link = t.Link
+			byLink = append(byLink, exit)
+		}
+	}
+
+	return byLink
 }
 
 // detours names the links whose probes do not leave from this node's address on that link. They have measured another network,
