@@ -105,7 +105,7 @@ func Judge(in Input) (*Report, error) {
 		j.addLinkSteps(r)
 	}
 	if len(in.Surveys) > 0 {
-		if err := j.addAcceptance(r); err != nil {
+		if err := j.addSiteVerdict(r); err != nil {
 			return nil, err
 		}
 	}

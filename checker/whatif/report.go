@@ -39,7 +39,7 @@ type Report struct {
 	Measured []string `json:"measured,omitempty"` // the parts of Assumed that are measured, in words
 
 	// Site is the verdict on a site that nodes will join or move to. If it is set, Answer, Text and Next follow from it.
-	Site *Acceptance `json:"site,omitempty"`
+	Site *SiteVerdict `json:"site,omitempty"`
 
 	// Procedure is how to make the change that the question has asked about, if that adds a link with its addresses.
 	Procedure *Proposal `json:"procedure,omitempty"`

@@ -18,8 +18,8 @@ import (
 // This file answers whether a cluster may be stretched to a site. check --peer and plan --measured both end here.
 // site_network.go and site_cluster.go have the criteria.
 
-// Acceptance is the verdict on a site, with its evidence.
-type Acceptance struct {
+// SiteVerdict is the verdict on a site, with its evidence.
+type SiteVerdict struct {
 	Verdict  Verdict     `json:"verdict"`
 	Sites    []string    `json:"sites"`
 	Criteria []Criterion `json:"criteria"`
@@ -94,7 +94,7 @@ func appendNewSteps(all, more []manual.Step) []manual.Step {
 }
 
 // NextSteps returns what to do: the steps of the failed criteria, or else of those that lack evidence.
-func (a *Acceptance) NextSteps() (steps []manual.Step) {
+func (a *SiteVerdict) NextSteps() (steps []manual.Step) {
 	for _, c := range a.Criteria {
 		if c.Status == Fail || a.Verdict != NoGo {
 			steps = appendNewSteps(steps, c.Steps)
@@ -105,7 +105,7 @@ func (a *Acceptance) NextSteps() (steps []manual.Step) {
 }
 
 // names returns the names of the criteria with a status.
-func (a *Acceptance) names(status Status) (names []string) {
+func (a *SiteVerdict) names(status Status) (names []string) {
 	for _, c := range a.Criteria {
 		if c.Status == status {
 			names = append(names, c.Name)
@@ -133,8 +133,8 @@ type site struct {
 	judged bool
 }
 
-// addAcceptance gives an answer with Surveys its verdict.
-func (j *judge) addAcceptance(r *Report) error {
+// addSiteVerdict gives an answer with Surveys its verdict.
+func (j *judge) addSiteVerdict(r *Report) error {
 	planned := r.Last().cluster
 	network, err := j.network(planned)
 	if err != nil {
@@ -159,7 +159,7 @@ func (j *judge) addAcceptance(r *Report) error {
 
 // conclude examines all criteria, and makes the answer of the Report follow from them.
 func (s *site) conclude() {
-	a := &Acceptance{Sites: slices.Clone(s.unsurveyed), NotCovered: s.notCovered()}
+	a := &SiteVerdict{Sites: slices.Clone(s.unsurveyed), NotCovered: s.notCovered()}
 	s.Measured = nil
 	for _, survey := range s.surveys {
 		if !slices.Contains(a.Sites, survey.Site) {
