@@ -56,11 +56,14 @@ func WithoutGuestNames(i Incident) Incident {
 }
 
 func resetWithoutGuestNames(r outage.Reset) outage.Reset {
-	r.Names = nil
+	r.Names, r.Down = nil, slices.Clone(r.Down)
+	for k := range r.Down {
+		r.Down[k].Name = ""
+	}
 	for _, list := range []*[]outage.Restart{&r.Restarted, &r.Again} {
 		*list = slices.Clone(*list)
 		for k := range *list {
-			(*list)[k].Guest = "a guest"
+			(*list)[k].Guest = outage.Unnamed
 		}
 	}
 	return r

@@ -130,6 +130,9 @@ type Guest struct {
 	Template bool
 	Running  Tri // Unknown if its node has not reported recently
 
+	// Started is when its process was started, by the clock of its node. A live migration starts a new one. It is zero if unknown.
+	Started time.Time
+
 	WasStopped bool // Running is Unknown, and the last report said No. A node without quorum cannot start a guest
 }
 

@@ -19,11 +19,28 @@ const (
 
 // fenceSummary returns the clauses about the fences of a message's outage, or nil: who was fenced, and then their guests.
 func (d *draft) fenceSummary() []format.Text {
-	if d.Outage == nil {
+	if d.Outage == nil || len(d.Outage.Fences) == 0 {
 		return nil
 	}
 
 	return d.Outage.Summary
+}
+
+// downtimes returns those of the guests of all nodes that went down in the outage, whether they were fenced or lost power.
+func (d *draft) downtimes() outage.Downtimes {
+	return outage.DowntimesOf(d.Outage.NodesDown(d.Incident.Resets))
+}
+
+// whereGuestsAre adds the fences to good news, and what has become of the guests. It reports whether any node went down.
+func (d *draft) whereGuestsAre() bool {
+	if d.Outage == nil || len(d.Outage.Summary) == 0 {
+		return false
+	}
+
+	d.sayNew(d.Outage.Summary)
+	d.fencedGuests()
+
+	return true
 }
 
 // leadsWithFences reports whether the fences are the subject of a message.
@@ -36,7 +53,7 @@ func (d *draft) leadsWithFences() bool {
 // fenceNews returns the clauses about the fences. Once guests run again, that is the news.
 func (d *draft) fenceNews() []format.Text {
 	news := slices.Clone(d.fenceSummary())
-	if len(news) > 1 && slices.ContainsFunc(d.Outage.Fences, func(r outage.Reset) bool { return len(r.Again) > 0 }) {
+	if running, _ := d.downtimes().Latest(); len(news) > 1 && len(running) > 0 {
 		news[0], news[1] = news[1], news[0]
 	}
 
@@ -65,26 +82,28 @@ func (d *draft) fenced() {
 
 // fences adds who was fenced and when to a message about something else.
 func (d *draft) fences() {
-	if len(d.fenceSummary()) == 0 {
-		return
+	if len(d.fenceSummary()) > 0 {
+		d.whereGuestsAre()
 	}
-
-	d.sayNew(d.fenceSummary())
-	d.fencedGuests()
 }
 
-// fencedGuests names the guests of fenced nodes, if the reader may see them.
+// fencedGuests names the guests of the nodes that went down, if the reader may see them.
 func (d *draft) fencedGuests() {
 	if !d.full {
 		return
 	}
 
+	running, stillDown := d.downtimes().Latest()
+
 	var again []outage.Restart
-	var down []string
-	for _, fence := range d.Outage.Fences {
-		again = append(again, fence.Again...)
-		if names := fence.StillDown(); names != "" && len(down) < maxFences {
-			down = append(down, names+" of "+fence.Name)
+	for _, g := range running {
+		again = append(again, outage.Restart{Guest: g.Name, Node: g.BackOn})
+	}
+
+	var nodes, down []string
+	for _, g := range stillDown {
+		if !slices.Contains(nodes, g.Node) && len(nodes) < maxFences {
+			nodes, down = append(nodes, g.Node), append(down, stillDown.Of(g.Node).Names()+" of "+g.Node)
 		}
 	}
 

@@ -2,7 +2,6 @@ package message
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -20,7 +19,7 @@ func (d *draft) cleared() {
 	broken := d.stillBroken()
 
 	votesMissing := d.Report.Quorum.Total < d.Report.Quorum.Expected
-	guestsDown := d.Outage != nil && slices.ContainsFunc(d.Outage.Fences, func(r outage.Reset) bool { return r.StillDown() != "" })
+	guestsDown := len(d.downtimes().StillDown()) > 0
 	if d.tag = "recovering"; len(broken) > 0 || d.wholeFault() != nil || votesMissing || guestsDown {
 		d.tag = "better"
 	}
@@ -30,7 +29,7 @@ func (d *draft) cleared() {
 		d.fencedGuests()
 	} else {
 		d.news = i.Alarm.Summary
-		d.fences()
+		d.whereGuestsAre()
 	}
 	for k := range i.Resets {
 		if r := &i.Resets[k]; r.State == outage.ResetOff && !r.Since.Before(i.Returned) {
@@ -121,11 +120,15 @@ func (d *draft) result() {
 		return
 	}
 
-	d.effects(d.say, nil, incident.EffectReset, incident.EffectGuests, incident.EffectOther, incident.EffectTokenLost)
-	d.guests()
+	d.effects(d.say, nil, incident.EffectReset)
+	if !d.whereGuestsAre() {
+		d.effects(d.say, nil, incident.EffectGuests)
+		d.guests()
+	}
+	d.effects(d.say, nil, incident.EffectOther, incident.EffectTokenLost)
 }
 
-// lasted ends a message with the time of the fault. An incident ends a calm period after its last sign.
+// lasted ends a message with the time of the fault, or with that of the outage if guests went down. An incident ends a calm period after its last sign.
 func (d *draft) lasted() {
 	i := &d.Incident
 
@@ -139,10 +142,22 @@ func (d *draft) lasted() {
 	if !i.Returned.IsZero() {
 		d.mention("it was intermittent, and last recurred at %s", d.clock(i.Returned))
 	}
-	if i.Period.Lasts {
+
+	guests, remark := d.downtimes(), ""
+	if len(guests) > 0 {
+		began, end = incident.OutageSpan(i)
+		length = format.Time(end.Sub(began))
+	}
+	if n := len(guests.StillDown()); n > 0 {
+		remark = ", but " + format.Count(n, "guest") + format.Plural(n, " is", " are") + " still down"
+	} else if end.Equal(guests.LastBack()) {
+		remark = ", when the last guest was started again"
+	}
+
+	if i.Period.Lasts && len(guests) == 0 {
 		d.sign("Since " + d.clock(began) + ", and it has not ended.")
 	} else {
-		d.sign("It lasted " + length + ", from " + d.clock(began) + " to " + d.clock(end) + ".")
+		d.sign("It lasted " + length + ", from " + d.clock(began) + " to " + d.clock(end) + remark + ".")
 	}
 }
 

@@ -20,7 +20,14 @@ import (
 func (s *situation) countdownHeadline() facts.Headline {
 	all := checker.Fence(checker.SubjectOf(s.Danger.Resetting), nil, true)
 
-	return facts.Headline{Reason: all.Text(), Short: format.TextOf(s.counting.Countdown())}
+	// The map shows every countdown, so the headline must not seem to know only the first.
+	short := format.TextOf(s.counting.Countdown())
+	others := slices.DeleteFunc(slices.Clone(s.Danger.Resetting), func(n checker.NodeRef) bool { return n.Name == s.counting.Name })
+	if len(others) > 0 {
+		short = format.Textf("%s; %s counting down too", short, facts.NamesWithVerb(others, "is", "are"))
+	}
+
+	return facts.Headline{Reason: all.Text(), Short: short}
 }
 
 func (s *situation) lastLinkHeadline() facts.Headline {
@@ -70,9 +77,7 @@ func (s *situation) threatHeadline() facts.Headline {
 }
 
 func (s *situation) guestsDownHeadline() facts.Headline {
-	n := facts.AwaitedGuests(s.Facts)
-
-	return facts.HeadlineOf("%s %s down, and HA has yet to restart %s", format.Count(n, "guest"), format.Plural(n, "is", "are"), format.Plural(n, "it", "them"))
+	return facts.Headline{Reason: describe.AwaitedClause(facts.GuestsDown(s.Facts), facts.AwaitedGuests(s.Facts))}
 }
 
 func (s *situation) endedHeadline() facts.Headline {

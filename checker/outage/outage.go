@@ -42,7 +42,7 @@ type Outage struct {
 	// Restarted is when HA had started the guests of the fenced nodes, or had had the time for that.
 	Restarted time.Time `json:"restarted,omitzero"`
 
-	// Summary says in clauses which nodes were fenced, and what has become of their guests.
+	// Summary says in clauses which nodes were fenced, and what has become of the guests of all nodes that went down.
 	Summary []format.Text `json:"summary,omitempty"`
 
 	// Detail qualifies the newest update.
@@ -172,7 +172,7 @@ func (o Outage) Step(in Input, alarms policy.Alarms) (Outage, policy.Alarms) {
 	}
 
 	busy := instants.Later(cmp.Or(o.Threatened, o.Last), o.Restarted)
-	o.stable = in.Now.Sub(busy) >= policy.MinRecoveryPeriod && !awaits(o.Fences) && !alarms.Unstable()
+	o.stable = in.Now.Sub(busy) >= policy.MinRecoveryPeriod && !awaits(o.NodesDown(in.Impact.Resets)) && !alarms.Unstable()
 
 	return o, alarms
 }

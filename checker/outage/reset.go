@@ -2,7 +2,6 @@ package outage
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +20,9 @@ type Reset struct {
 	Foreseen time.Time `json:"foreseen"`    // since when fencing has been predicted for this time; a partition shows that before Since
 	At       time.Time `json:"at,omitzero"` // the most likely time of the reset
 
+	// Silent is when this node lost contact with the node, if that was before the countdown.
+	Silent time.Time `json:"silent_since,omitzero"`
+
 	Guests    int       `json:"guests"`              // that run or may run on the node
 	Names     []string  `json:"names,omitempty"`     // of up to 20 of them
 	Restarted []Restart `json:"restarted,omitempty"` // guests that HA has started on other nodes since
@@ -35,6 +37,9 @@ type Reset struct {
 	// Again are the guests that have been seen running since the node went down, on any node.
 	Again []Restart `json:"running_again,omitempty"`
 
+	// Down are the other guests of the node. It is empty if the fencing was prevented.
+	Down []Guest `json:"down,omitempty"`
+
 	// Awaited is the number of guests that HA has yet to start. It is 0 once HA has had the time for that.
 	Awaited int `json:"awaited,omitempty"`
 }
@@ -43,6 +48,10 @@ type Reset struct {
 type Restart struct {
 	Guest string `json:"guest"`
 	Node  string `json:"node"`
+
+	// Only Reset.Again has these. At is when the guest was started, and is zero if that is unknown.
+	ID int       `json:"id,omitempty"`
+	At time.Time `json:"at,omitzero"`
 }
 
 // ResetState is how far a Reset has come.
@@ -93,21 +102,6 @@ func (r *Reset) Outcome() string {
 // GuestNames lists the guests of the node, as far as their names are kept.
 func (r *Reset) GuestNames() string {
 	return format.AndMore(r.Names, r.Guests-len(r.Names))
-}
-
-// StillDown lists the guests that have not been seen running since the node went down, as far as their names are kept.
-func (r *Reset) StillDown() string {
-	names := slices.Clone(r.Names)
-	for _, again := range r.Again {
-		if k := slices.Index(names, again.Guest); k >= 0 {
-			names = slices.Delete(names, k, k+1)
-		}
-	}
-	if len(names) == 0 && r.Guests > len(r.Again) {
-		return format.Count(r.Guests-len(r.Again), "guest")
-	}
-
-	return format.AndMore(names, r.Guests-len(r.Again)-len(names))
 }
 
 // SameAs reports whether two values describe one countdown.

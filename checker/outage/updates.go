@@ -288,7 +288,7 @@ func (o *Outage) followFences(in *Input) {
 	o.Fences, o.fencing = slices.Clone(o.Fences), false
 	for _, r := range in.Impact.Resets {
 		o.Fences = slices.DeleteFunc(o.Fences, r.SameAs)
-		if r.Fenced() && !r.At.Before(o.Since.Add(-policy.MinRecoveryPeriod)) {
+		if r.Fenced() && o.includes(&r) {
 			o.Fences = append(o.Fences, r)
 		}
 		o.fencing = o.fencing || (r.Running() && r.At.Sub(in.Now).Abs() < policy.FencesTogether)
@@ -314,7 +314,10 @@ func (o *Outage) followFences(in *Input) {
 	}
 }
 
-// awaits reports whether HA has yet to start guests of fenced nodes.
+// includes reports whether a reset belongs to this outage, and not to an earlier one with the same entry.
+func (o *Outage) includes(r *Reset) bool { return !r.At.Before(o.Since.Add(-policy.MinRecoveryPeriod)) }
+
+// awaits reports whether HA has yet to start guests of nodes that went down.
 func awaits(fences []Reset) bool {
 	return slices.ContainsFunc(fences, func(r Reset) bool { return r.Awaited > 0 })
 }

@@ -23,7 +23,7 @@ var nameFields = map[string]Kind{
 	"Node.Addresses": Server, "Device.Host": Server, "Target.Address": Server,
 	"Node.Site": Site, "Site.Name": Site, "Target.Sites": Site,
 	"Cluster.Name": Cluster,
-	"Reset.Names":  Guest, "Restart.Guest": Guest, "ResetCost.Names": Guest, "Demand.Name": Guest,
+	"Reset.Names":  Guest, "Restart.Guest": Guest, "Guest.Name": Guest, "ResetCost.Names": Guest, "Demand.Name": Guest,
 	"Uplink.Name": Switch, "Port.SwitchName": Switch, "Port.Switch": Switch, "Bond.Partner": Switch,
 	"Interface.Name": Port, "Interface.Below": Port, "Interface.Also": Port, "Port.Name": Port, "Bond.Name": Port,
 	"Bond.Members": Port, "Bond.Down": Port, "Bond.Outside": Port, "PortFault.Port": Port, "PortFault.Bond": Port,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -181,6 +182,7 @@ func (s *linkStates) node(i int, siteUnheard bool) MapNode {
 	if fence := lastFence(s.r, n.ID); fence != nil {
 		n.showFence(fence, s.r.At.Location())
 	}
+	n.Down = stillDown(s.r).Of(n.Name).Names()
 
 	return n
 }
@@ -240,10 +242,24 @@ func lastFence(r *checker.Report, node uint32) *outage.Reset {
 	return nil
 }
 
-// showFence says when a node was fenced, and which of its guests are down. Until it is back, HA's figures about it are old.
+// stillDown returns the guests that went down in the present outage, and have not run since.
+func stillDown(r *checker.Report) outage.Downtimes {
+	if !r.Outage.Open() {
+		return nil
+	}
+
+	var resets []outage.Reset
+	if entry := incident.Open(r.Incidents).WithKey(r.Outage.Key); entry != nil {
+		resets = entry.Resets
+	}
+
+	return outage.DowntimesOf(r.Outage.NodesDown(resets)).StillDown()
+}
+
+// showFence says when a node was fenced. Until it is back, HA's figures about it are old.
 func (n *MapNode) showFence(fence *outage.Reset, zone *time.Location) {
 	fenced := checker.Statement{Verb: checker.IsFenced, Hedge: checker.ProbablyIf(fence.State != outage.ResetHappened)}
-	n.Fenced, n.Down = fenced.String()+" at "+fence.At.In(zone).Format(time.TimeOnly), fence.StillDown()
+	n.Fenced = fenced.String() + " at " + fence.At.In(zone).Format(time.TimeOnly)
 
 	if n.Member != checker.Yes {
 		n.Guests, n.Armed, n.Reset = -1, false, ""

@@ -36,7 +36,7 @@ var moreTasks = []task{
 	{"How do I shut the cluster down?", "preflight shutdown", []string{"shutdown", "poweroff"}},
 	{"May I migrate guests now?", "preflight migrate FROM TO", []string{"migrate", "migration"}},
 	{"May I move a node to another site?", "plan --move NODE:SITE", []string{"move"}},
-	{"How do I prove a fault to my ISP?", "report --incident last", []string{"proof", "provider"}},
+	{"How do I prove a fault to my ISP?", "report --incident last --provider", []string{"proof", "provider"}},
 	{"Is the network good enough?", "check", []string{"measure"}},
 	{"Do the notifications reach me?", "alerts test", []string{"test", "notify"}},
 	{"Can I try it without a cluster?", "demo", nil},

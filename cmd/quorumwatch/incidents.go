@@ -46,7 +46,8 @@ page, and a timeline with its first symptom, its development and its impact.
 
 With --since or a KEY it searches all that the agent keeps, up to 1000. A key identifies the nodes
 and the link, so several incidents can share it; 'last' stands for the newest incident. With a KEY
-the command also prints the outages and the lost packets of the newest one.
+the command also prints the lost packets of the newest one, and its post-mortem if it belongs to an
+outage. The key in any node's notification finds that outage.
 
 If an alert was wrong, --redact writes a file for a bug report: the newest incident, or that with
 the KEY, with its notifications, its trace, the settings and the versions. The file has no names,
@@ -126,12 +127,28 @@ func (r *incidentsRun) run(ctx context.Context, key string) error {
 	if hasPages {
 		front = cmp.Or(present.Page, agent.String())
 	}
-	incidentWriter{w: r.out, front: front, timelines: r.timeline || key != ""}.list(list, present.At)
-
-	if key != "" && hasPages {
-		return r.writeEvidence(ctx, agent, key)
+	out := incidentWriter{w: r.out, front: front, timelines: r.timeline || key != ""}
+	if key == "" || !hasPages {
+		out.list(list, present.At)
+		return nil
 	}
-	return nil
+
+	var s archive.SheetAnswer
+	err = agent.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
+	if s.Report != nil && s.PostMortem != nil && !r.timeline {
+		out.explained = s.Incident
+	}
+	out.list(list, present.At)
+
+	if err != nil || s.Report == nil {
+		return err
+	}
+	if s.PostMortem != nil {
+		if err := writePostMortem(r.out, s.PostMortem, s.Made.Location()); err != nil {
+			return err
+		}
+	}
+	return r.writeEvidence(&s, key)
 }
 
 // search returns the incidents that a query selects, and whether the agent has pages for them. An agent of an earlier
@@ -164,6 +181,9 @@ type incidentWriter struct {
 	w         io.Writer
 	front     string // It is the URL of the agent's front page, or "" if incidents have no pages.
 	timelines bool
+
+	// explained is an incident whose post-mortem follows, in place of its timeline. It may be nil.
+	explained *checker.Incident
 }
 
 func (out incidentWriter) list(list archive.Incidents, now time.Time) {
@@ -221,6 +241,9 @@ func (out incidentWriter) incident(i checker.Incident, state string) {
 		fmt.Fprintf(w, "  page: %s\n", format.Plain(page))
 	}
 
+	if x := out.explained; x != nil && x.Key == i.Key && x.Opened.Equal(i.Opened) {
+		i.Timeline = nil
+	}
 	for _, e := range i.Timeline {
 		layout := "15:04:05.0"
 		if e.At.Local().Format(time.DateOnly) != i.Since.Local().Format(time.DateOnly) {
@@ -232,11 +255,9 @@ func (out incidentWriter) incident(i checker.Incident, state string) {
 }
 
 // writeEvidence prints the outages, periods and packets of the newest incident with a key, if it has any.
-func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent, key string) error {
-	var s archive.SheetAnswer
-	err := agent.GetJSON(ctx, "/api/v1/sheet?"+url.Values{"incident": {key}}.Encode(), agentapi.Slow, &s)
-	if err != nil || s.Report == nil || s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
-		return err
+func (r *incidentsRun) writeEvidence(s *archive.SheetAnswer, key string) error {
+	if s.Incident == nil || s.Figures == nil || len(s.Pairs) == 0 {
+		return nil
 	}
 
 	pair, f := &s.Pairs[0], s.Figures
@@ -282,8 +303,8 @@ func (r *incidentsRun) writeEvidence(ctx context.Context, agent *agentapi.Agent,
 	out.Table(packets)
 
 	out.Line("")
-	out.Line("For a provider report: quorumwatch report --incident %s > proof.html", key)
+	out.Line("For a provider report: quorumwatch report --incident %s --provider > proof.html", key)
 
-	_, err = out.WriteTo(r.out)
+	_, err := out.WriteTo(r.out)
 	return err
 }

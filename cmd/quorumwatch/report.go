@@ -49,19 +49,24 @@ is uploaded to a hub ('quorumwatch hub'), and its URL is printed.
 The page contains names, addresses and corosync.conf without its secrets. --redact replaces the
 names and addresses.
 
---incident writes a provider report instead: one A4 page with both addresses, the time and direction
-of each outage, the packets sent and lost in each direction, and the route before and during the
-fault. --peer and --since write a provider report for any path and period, and --month writes the
-30-day report. None of these sends packets.
+--incident writes the post-mortem of an outage instead: its cause and timeline, the nodes and guests
+that went down, and what would have prevented it. For any other incident, or with --provider, it
+writes a provider report: one A4 page with both addresses, the time and direction of each outage,
+the packets sent and lost in each direction, and the route before and during the fault.
+
+--peer and --since write a provider report for any path and period. --month writes the 30-day
+report, or with --at that of a calendar month. None of these sends packets.
 
 If an alert was wrong, --incident with --redact writes a file for a bug report: the incident, its
 notifications, its trace, the settings and the versions, without names, addresses and guests.`,
 		Example: `  quorumwatch report > cluster.html
   quorumwatch report --redact > forum.html
-  quorumwatch report --incident last > proof.html
+  quorumwatch report --incident last > outage.html
+  quorumwatch report --incident last --provider > proof.html
   quorumwatch report --incident last --redact > wrong.json
   quorumwatch report --peer pve4 --since 3d > proof.html
   quorumwatch report --month > month.html
+  quorumwatch report --month --at 2026-11 > november.html
   quorumwatch report --publish https://hub.example.org --key file:/etc/quorumwatch/hub.key`,
 		Args: arguments(cobra.NoArgs),
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumwatch/quorumwatch/checker/client/agentapi"
+	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/checker/view/text"
 	"github.com/quorumwatch/quorumwatch/cmd/quorumwatch/archive"
 	"github.com/quorumwatch/quorumwatch/internal/input"
@@ -21,20 +22,21 @@ import (
 
 // pastFlags are the flags with which report writes a sheet or the month, instead of the whole report.
 type pastFlags struct {
-	incident, at      string
-	peer, link, since string
-	all, month        bool
+	incident, at         string
+	peer, link, since    string
+	all, provider, month bool
 }
 
 func (f *pastFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.incident, "incident", "", "write the provider report for the newest incident with this `key`, or 'last' for the newest of all")
-	flags.StringVar(&f.at, "at", "", "with --incident: take the one around this `time` instead of the newest")
+	flags.StringVar(&f.incident, "incident", "", "write the post-mortem or the provider report for the newest incident with this `key`, or 'last' for the newest of all")
+	flags.BoolVar(&f.provider, "provider", false, "with --incident: write the provider report for an outage too, instead of its post-mortem")
+	flags.StringVar(&f.at, "at", "", "with --incident: take the one around this `time` instead of the newest; with --month: the calendar month, such as 2026-11")
 	flags.StringVar(&f.peer, "peer", "", "write the provider report for the path to this `node` or address")
 	flags.StringVar(&f.link, "link", "", "write the provider report for a path on the link with this `number` (default: the worst)")
 	flags.StringVar(&f.since, "since", "", "write the provider report for the period since this `time` (default: 1h): "+sinceExamples)
-	flags.BoolVar(&f.all, "all", false, "with --incident: add the impact on the cluster, and the timeline")
-	flags.BoolVar(&f.month, "month", false, "write the 30-day report: token margin by hour, incidents, and figures before and after each change")
+	flags.BoolVar(&f.all, "all", false, "with --incident: write the provider report, with the impact on the cluster and all events")
+	flags.BoolVar(&f.month, "month", false, "write the 30-day report: outages, guest downtime, token margin by hour, and figures before and after each change")
 }
 
 // request returns the path and the query of what the flags ask for. The path is empty if they ask for nothing.
@@ -58,13 +60,18 @@ func (f *pastFlags) request() (path string, query url.Values, err error) {
 	}
 
 	switch {
-	case f.incident == "" && (f.at != "" || f.all):
+	case f.incident == "" && f.provider:
+		return "", nil, usage("add --incident "+archive.Newest+", or a key from 'quorumwatch incidents'", "--provider needs --incident")
+	case f.incident == "" && ((f.at != "" && !f.month) || f.all):
 		return "", nil, usage("add --incident "+archive.Newest+", or a key from 'quorumwatch incidents'", "--at and --all need --incident")
 	case f.incident != "" && f.since != "":
 		return "", nil, usage("an incident has its own period; --at selects an earlier one", "--incident and --since cannot be combined")
-	case f.month && len(query) > 0:
+	case f.month && f.incident+f.peer+f.link+f.since != "":
 		return "", nil, usage("the 30-day report covers all paths and incidents", "--month cannot be combined with the flags of a provider report")
 	case f.month:
+		if _, err := time.Parse("2006-01", f.at); err == nil {
+			query.Set("at", f.at) // Midnight in this host's zone may be in the previous month on the agent's node.
+		}
 		return "/api/v1/month", query, nil
 	case len(query) == 0:
 		return "", nil, nil
@@ -72,6 +79,9 @@ func (f *pastFlags) request() (path string, query url.Values, err error) {
 
 	if f.all {
 		query.Set("cost", "true")
+	}
+	if f.incident != "" && !f.provider && !f.all && f.peer+f.link == "" {
+		query.Set(page.ReportParameter, page.PostMortemReport)
 	}
 	return "/api/v1/sheet", query, nil
 }

@@ -204,10 +204,12 @@ func (r *reports) offer(node string, now time.Time) placement.Offer {
 	return o
 }
 
-// applyTo sets whether a guest runs at a time.
+// applyTo sets whether a guest runs at a time, and since when.
 func (s guestStatus) applyTo(g *proxmox.Guest, now time.Time) {
 	if now.Sub(s.at) <= statusFor {
-		g.Running = s.running
+		if g.Running = s.running; s.running == proxmox.Yes {
+			g.Started = s.at.Add(-s.uptime)
+		}
 	} else {
 		g.WasStopped = s.running == proxmox.No
 	}

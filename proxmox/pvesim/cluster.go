@@ -54,8 +54,10 @@ type Cluster struct {
 	disarm bool // An administrator has asked the manager to disarm HA.
 
 	unmanaged     []guest
-	down          map[int]bool // guests that have gone down with their node, and have not started again
-	guestsStopped time.Time    // from then on pvestatd reports all guests as stopped; zero: never
+	down          map[int]bool      // guests that have gone down with their node, and have not started again
+	restarted     map[int]time.Time // when guests were last started; the others have run since booted
+	booted        time.Time
+	guestsStopped time.Time // from then on pvestatd reports all guests as stopped; zero: never
 }
 
 // The timing of the simulated software.
@@ -189,7 +191,8 @@ type guest struct {
 // New returns a healthy cluster. The nodes that have guests of HA have an active LRM.
 func New(config Config) *Cluster {
 	now, count := config.Start, len(config.Nodes)+1
-	c := &Cluster{name: config.Name, now: now, changed: make(chan struct{}), down: map[int]bool{}}
+	c := &Cluster{name: config.Name, now: now, changed: make(chan struct{}), down: map[int]bool{}, restarted: map[int]time.Time{}}
+	c.booted = now.Add(-time.Hour)
 	c.shared = database{locks: make([]lock, count), lrms: make([]lrmStatus, count), nodes: make([]nodeStatus, count), managed: now}
 	within := func(d time.Duration) time.Duration { return time.Duration(config.Rand.Int64N(int64(d))) }
 
@@ -208,9 +211,8 @@ func New(config Config) *Cluster {
 	}
 
 	for _, of := range config.Nodes {
-		booted := now.Add(-time.Hour)
-		n := &node{Node: of, on: true, pmxcfs: running, connected: true, quorate: true, online: all, knowsLocks: booted}
-		n.mux = mux{started: booted, next: now.Add(within(time.Second))}
+		n := &node{Node: of, on: true, pmxcfs: running, connected: true, quorate: true, online: all, knowsLocks: c.booted}
+		n.mux = mux{started: c.booted, next: now.Add(within(time.Second))}
 		n.lrm = haDaemon{program: "pve-ha-lrm", run: running, state: lrmIdle, mode: "active", next: now.Add(Round + within(haRetry))}
 		n.crm = haDaemon{program: "pve-ha-crm", run: running, state: crmSlave, next: now.Add(Round + within(haRetry))}
 		c.nodes = append(c.nodes, n)

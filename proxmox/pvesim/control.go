@@ -144,3 +144,11 @@ func (s State) Unrenewed(now time.Time) time.Duration {
 	}
 	return now.Sub(s.Renewed)
 }
+
+// Restarted returns when a guest was last started after its node went down. It is zero if it never was.
+func (c *Cluster) Restarted(guest int) time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return c.restarted[guest]
+}

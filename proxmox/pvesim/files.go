@@ -167,7 +167,11 @@ func (c *Cluster) guestFiles(m fstest.MapFS, n *node) {
 		if g.Stopped || known && c.down[g.ID] || !c.guestsStopped.IsZero() && at.After(c.guestsStopped) {
 			status = "stopped"
 		}
-		fmt.Fprintf(&rrd, "pve-vm-9.0/%d:1:%s:%s:0:%d:1\n", g.ID, g.Name, status, at.Unix())
+		started := c.booted
+		if again, ok := c.restarted[g.ID]; ok && !again.After(at) {
+			started = again
+		}
+		fmt.Fprintf(&rrd, "pve-vm-9.0/%d:%d:%s:%s:0:%d:1\n", g.ID, at.Unix()-started.Unix(), g.Name, status, at.Unix())
 	}
 
 	m["etc/pve/.vmlist"] = jsonFile(object{"ids": ids})

@@ -285,8 +285,9 @@ func (c *Cluster) guests(db *database) []guest { return slices.Concat(db.service
 // startGuests starts those of some guests that should run on a node.
 func (c *Cluster) startGuests(n *node, guests []guest) {
 	for _, g := range guests {
-		if g.Node == n.ID && (!g.HA || g.state == "started") {
+		if c.down[g.ID] && g.Node == n.ID && (!g.HA || g.state == "started") {
 			delete(c.down, g.ID)
+			c.restarted[g.ID] = c.now
 		}
 	}
 }

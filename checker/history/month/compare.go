@@ -52,7 +52,7 @@ type comparer struct {
 func (c comparer) compareAll(changes []Change, begin time.Time) []Comparison {
 	all := []Comparison{}
 	for _, change := range changes {
-		if change.At.Before(begin) || change.At.After(c.month.Made) {
+		if change.At.Before(begin) || change.At.After(c.month.To) {
 			continue
 		}
 
@@ -85,7 +85,7 @@ func (c comparer) compare(x *Comparison, earlier, later []Comparison) {
 		return
 	}
 
-	oldest, newest := c.gaps[0].from, c.month.Made
+	oldest, newest := c.gaps[0].from, c.month.To
 	for i := range earlier {
 		if at := earlier[i].last().Add(settling); earlier[i].Config() && at.After(oldest) {
 			oldest = at

@@ -63,11 +63,17 @@ const (
 	late = 100 * time.Millisecond
 )
 
-// MakeLines returns the lines of the node from an instant on.
+// MakeLines returns the lines of the node from an instant to the end of the month.
 func MakeLines(in Input, begin time.Time) (Lines, error) {
+	label := "now"
+	if _, end := in.period(); end.Before(in.Report.At) {
+		in = in.until(end.Add(-time.Nanosecond)) // The last column is that of the last instant.
+		label = in.Report.At.Format("2 Jan")
+	}
+
 	r := in.Report
 	step := stepOfLines(r.At.Sub(begin))
-	frame := chart.Smoke{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: "now", Step: step}
+	frame := chart.Smoke{From: begin.Truncate(step), To: r.At.Truncate(step).Add(step), End: label, Step: step}
 
 	ring, err := in.Points(history.Series{}, frame.From, frame.To, step)
 	if err != nil {

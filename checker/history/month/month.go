@@ -1,4 +1,4 @@
-// Package month sums up the last 30 days of a node: the worst gap of each hour, the incidents, and the figures before and
+// Package month sums up the last 30 days of a node, or a calendar month: the outages, the worst gap of each hour, the incidents, and the figures before and
 // after each change of corosync.conf or of a version. It is pure.
 package month
 
@@ -20,15 +20,51 @@ type Input struct {
 	Points    evidence.Points
 	Journal   Journal
 	Incidents []checker.Incident
+
+	// Calendar is an instant of the calendar month to cover, which must have begun. If it is zero, the last 30 days are covered.
+	Calendar time.Time
 }
 
-// Month is the last 30 days, or as many as have data. In all its lists the oldest is first.
+// period returns the first instant and the end of the time to cover.
+func (in Input) period() (begin, end time.Time) {
+	now := in.Report.At
+	if in.Calendar.IsZero() {
+		return midnight(now, 1-days), now
+	}
+
+	day := in.Calendar.In(now.Location())
+	begin = midnight(day, 1-day.Day())
+
+	return begin, instants.Earlier(midnight(begin.AddDate(0, 1, 0), 0), now)
+}
+
+// until returns the Input as it was at an instant.
+func (in Input) until(end time.Time) Input {
+	then := *in.Report
+	then.At = end
+
+	in.Report = &then
+	in.Incidents = slices.DeleteFunc(slices.Clone(in.Incidents), func(i checker.Incident) bool { return i.Since.After(end) })
+	in.Journal.Tasks = slices.DeleteFunc(slices.Clone(in.Journal.Tasks), func(t Task) bool { return t.Start.After(end) })
+
+	return in
+}
+
+// Month is a calendar month, or as many of the last 30 days as have data. In all its lists the oldest is first.
 type Month struct {
 	Made      time.Time       `json:"made"`
 	Software  string          `json:"software"`
 	Cluster   string          `json:"cluster,omitempty"`
 	Clustered bool            `json:"clustered"`
 	Node      checker.NodeRef `json:"node"`
+
+	// From and To are the period that was asked for. Calendar says that it is a calendar month.
+	From     time.Time `json:"from"`
+	To       time.Time `json:"to"`
+	Calendar bool      `json:"calendar,omitempty"`
+
+	// Availability is nil without a cluster.
+	Availability *Availability `json:"availability,omitempty"`
 
 	// Missing is how much of the time since the first measurement has no data.
 	Missing checker.Seconds `json:"missing,omitempty"`
@@ -102,11 +138,13 @@ const (
 	jobPause = 2 * time.Minute
 )
 
-// Make returns the month that ends with the Report.
+// Make returns the month that the Input selects.
 func Make(in Input) (*Month, error) {
 	r := in.Report
 	m := &Month{Made: r.At, Software: r.Software, Clustered: r.Clustered(), Node: r.Node}
-	begin := midnight(r.At, 1-days)
+	begin, end := in.period()
+	m.From, m.To, m.Calendar = begin, end, !in.Calendar.IsZero()
+	in = in.until(end)
 
 	paths, err := in.readPaths(begin)
 	if err != nil {
@@ -118,6 +156,7 @@ func Make(in Input) (*Month, error) {
 		if gaps, err = in.readRing(begin); err != nil {
 			return nil, err
 		}
+		m.Availability = availabilityOf(in.Incidents, gaps, begin, end)
 	}
 
 	m.Incidents = entries(in.Incidents, begin)
@@ -138,9 +177,12 @@ func midnight(t time.Time, later int) time.Time {
 	return begin
 }
 
-// fillDays adds the days, from the first one on which anything is known.
+// fillDays adds the days. Those of the last 30 begin with the first one on which anything is known.
 func (m *Month) fillDays(begin time.Time, gaps samples) {
-	first := m.Made
+	first := m.To
+	if m.Calendar {
+		first = begin
+	}
 	known := func(at time.Time) {
 		if at.Before(first) {
 			first = at
@@ -156,14 +198,14 @@ func (m *Month) fillDays(begin time.Time, gaps samples) {
 		known(m.Changes[0].Changes[0].At)
 	}
 
-	for n := range days {
+	for n := 0; n == 0 || midnight(begin, n).Before(m.To) || midnight(begin, n).Equal(m.Made); n++ {
 		d := Day{Begin: midnight(begin, n)}
 		end := midnight(begin, n+1)
 		if !end.After(first) {
 			continue
 		}
 
-		d.fill(gaps, instants.Earlier(end, m.Made))
+		d.fill(gaps, instants.Earlier(end, m.To))
 		m.Days = append(m.Days, d)
 	}
 }

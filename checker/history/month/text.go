@@ -38,7 +38,9 @@ func (m *Month) Headline() string {
 	}
 
 	span := "today"
-	if len(m.Days) > 1 {
+	if m.Calendar {
+		span = "in " + m.Period()
+	} else if len(m.Days) > 1 {
 		span = "in " + format.Count(len(m.Days), "day")
 	}
 	if missing := 24*(len(m.Days)-2) - hours; missing > 0 {

@@ -220,9 +220,9 @@ func moreNodes(n int, singular, plural string) format.Text {
 
 // guestsWent returns the clause about the guests of nodes that went down, if they had any.
 func guestsWent(down []outage.Reset) format.Text {
-	guests, restarted := 0, 0
+	running, stillDown := outage.DowntimesOf(down).Latest()
+	guests, restarted := len(running)+len(stillDown), 0
 	for _, r := range down {
-		guests += r.Guests
 		restarted += len(r.Restarted)
 	}
 
@@ -232,5 +232,5 @@ func guestsWent(down []outage.Reset) format.Text {
 	case restarted == 0:
 		return format.Textf("%s went down", format.Count(guests, "guest"))
 	}
-	return format.Textf("%s went down, and HA started %d of them elsewhere", format.Count(guests, "guest"), restarted)
+	return format.Textf("%s went down, and HA started %d of them elsewhere", format.Count(guests, "guest"), min(restarted, guests))
 }

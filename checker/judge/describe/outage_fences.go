@@ -3,6 +3,7 @@ package describe
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
@@ -15,13 +16,19 @@ import (
 
 // This file describes the fencing in an outage.
 
-// FenceClauses says who was fenced and when, and then what has become of their guests, if they had any.
-func FenceClauses(f *facts.Facts, fences []outage.Reset) []format.Text {
-	if len(fences) == 0 {
+// FenceClauses says which of the nodes that went down were fenced and when, and then what has become of the guests of all of them.
+func FenceClauses(f *facts.Facts, down []outage.Reset) []format.Text {
+	var fenced format.Text
+	if fences := slices.DeleteFunc(slices.Clone(down), func(r outage.Reset) bool { return !r.Fenced() }); len(fences) > 0 {
+		fenced = fenceClause(f, fences)
+	}
+
+	clauses := slices.DeleteFunc([]format.Text{fenced, guestsClause(f, down), uncountedClause(f, down)}, format.Text.IsZero)
+	if len(clauses) == 0 {
 		return nil
 	}
 
-	return slices.DeleteFunc([]format.Text{fenceClause(f, fences), guestsClause(f, fences), uncountedClause(f, fences)}, format.Text.IsZero)
+	return clauses
 }
 
 func fenceClause(f *facts.Facts, fences []outage.Reset) format.Text {
@@ -78,21 +85,31 @@ func uncountedClause(f *facts.Facts, fences []outage.Reset) format.Text {
 	return format.Textf("it is unknown which %s ran on %s", guests, checker.ListNodes(nodes))
 }
 
-func guestsClause(f *facts.Facts, fences []outage.Reset) format.Text {
-	guests, awaited := 0, 0
-	var again []outage.Restart
-	for _, r := range fences {
-		guests, awaited, again = guests+r.Guests, awaited+r.Awaited, append(again, r.Again...)
+// AwaitedClause says how many guests are down, and how many of them HA has yet to restart.
+func AwaitedClause(down, awaited int) format.Text {
+	which := format.Plural(down, "it", "them")
+	if awaited < down {
+		which = strconv.Itoa(awaited) + " of them"
+	}
+
+	return format.Textf("%s %s down, and HA has yet to restart %s", format.Count(down, "guest"), format.Plural(down, "is", "are"), which)
+}
+
+func guestsClause(f *facts.Facts, resets []outage.Reset) format.Text {
+	again, stillDown := outage.DowntimesOf(resets).Latest()
+	guests, down, awaited := len(again)+len(stillDown), len(stillDown), 0
+	for _, r := range resets {
+		awaited += r.Awaited
 	}
 
 	var hosts []checker.NodeRef
 	for _, g := range again {
-		if host := (checker.NodeRef{ID: f.NodeID(g.Node), Name: g.Node}); !slices.Contains(hosts, host) {
+		if host := (checker.NodeRef{ID: f.NodeID(g.BackOn), Name: g.BackOn}); !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)
 		}
 	}
+	slices.SortFunc(hosts, func(a, b checker.NodeRef) int { return cmp.Compare(a.ID, b.ID) })
 
-	down := guests - len(again)
 	runs := format.Textf("%s %s running again", format.Count(len(again), "guest"), format.Plural(len(again), "is", "are"))
 	switch where := facts.GroupOf(f, hosts); where.Kind {
 	case incident.TargetAllNodes:
@@ -112,7 +129,7 @@ func guestsClause(f *facts.Facts, fences []outage.Reset) format.Text {
 	case len(again) > 0:
 		return format.Textf("%s, and %d %s still down", runs, down, format.Plural(down, "is", "are"))
 	case awaited > 0:
-		return format.Textf("%s %s down, and HA has yet to restart %d of them", format.Count(down, "guest"), format.Plural(down, "is", "are"), awaited)
+		return AwaitedClause(down, awaited)
 	}
 
 	return format.Textf("%s %s still down", format.Count(down, "guest"), format.Plural(down, "is", "are"))

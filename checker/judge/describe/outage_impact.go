@@ -14,10 +14,6 @@ import (
 
 // This file describes the impact of an outage: which nodes had no quorum, for how long, and which were fenced.
 
-// negligible is the unobserved time up to which the time without quorum still counts as exact. Any new membership
-// takes a moment to show.
-const negligible = 3 * time.Second
-
 // Impact stores the texts about the impact of an outage, and about its recovery, in the incident that records the outage.
 func Impact(f *facts.Facts, o *outage.Outage, entry *checker.Incident) {
 	entry.Result.Cost, entry.Alarm.Summary = impactClauses(f, entry), recoveryClauses(f, o, entry)
@@ -54,7 +50,7 @@ func impactClauses(f *facts.Facts, i *checker.Incident) []format.Text {
 
 // countedTime words a time of an entry's result. It is a lower bound if this node could not see the quorum all the time.
 func countedTime(i *checker.Incident, counted checker.Seconds) string {
-	if i.Result.Unobserved.Duration() > negligible || i.PartlyUnmeasured() {
+	if i.QuorumPartlyUnobserved() {
 		return incident.AtLeast(counted.Duration())
 	}
 

@@ -39,6 +39,7 @@ type haState struct {
 	blast    *blastState
 
 	Resets    []ResetState
+	Roster    guestRoster `json:",omitzero"`
 	own       ownState
 	formingAt time.Time            // When the ring was last seen forming.
 	foreseen  map[string]time.Time // See watchdogs.

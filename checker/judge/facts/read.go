@@ -82,7 +82,8 @@ func Read(prev *State, in *checker.Input) (*Facts, State) {
 	f.Health = next.Health
 
 	f.watchdogs, next.HA = readWatchdogs(f, &prev.HA)
-	next.HA.Resets = readResets(f, &prev.HA, &prev.Incidents)
+	next.HA.Roster = readGuestRoster(f, prev.HA.Roster, prev.Incidents.Open)
+	next.HA.Resets = readResets(f, &prev.HA, next.HA.Roster, &prev.Incidents)
 	f.Resets = next.HA.Resets
 
 	next.writes = readWrites(f, &prev.writes)

@@ -22,8 +22,8 @@ type ResetState struct {
 	Written  time.Time // the LRM's last write before the countdown
 	Services []service // The HA services that ran on the node, and have not been seen elsewhere yet.
 
-	// Down are the guests that ran on the node, and have not been seen running since it went down.
-	Down []downGuest `json:",omitempty"`
+	// Superseded says that the node has had another countdown since. Only the guests of this one are still followed.
+	Superseded bool `json:",omitempty"`
 
 	// Back says that the node has been heard since it went down.
 	Back   bool `json:",omitempty"`
@@ -69,7 +69,7 @@ func (s *State) Prolong(left []TimeLeft) {
 }
 
 // readResets advances the known countdowns, and adds new ones.
-func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState {
+func readResets(f *Facts, prev *haState, roster guestRoster, incidents *incident.State) []ResetState {
 	var all []ResetState
 	for _, r := range prev.Resets {
 		removed := len(f.Nodes) > 0 && f.Node(r.Node) == nil
@@ -91,15 +91,18 @@ func readResets(f *Facts, prev *haState, incidents *incident.State) []ResetState
 			continue
 		}
 
-		all = slices.DeleteFunc(all, func(r ResetState) bool { return r.Node == id && !prev.changed(&r) })
+		for k := range all {
+			all[k].Superseded = all[k].Superseded || all[k].Node == id
+		}
+		all = slices.DeleteFunc(all, func(r ResetState) bool { return r.Node == id && !prev.changed(&r) && len(r.Down) == 0 })
 		all = append(all, beginReset(f, id, n, prev.foreseen[n.in.Node]))
 	}
-	return append(all, reportedFences(f, incidents, all)...)
+	return append(all, reportedFences(f, roster, incidents, all)...)
 }
 
 // reportedFences returns the fencing during an open alarm that this node learns of only from the bulletins of the returning nodes.
 // This node may have been down itself at that time.
-func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fences []ResetState) {
+func reportedFences(f *Facts, roster guestRoster, incidents *incident.State, known []ResetState) (fences []ResetState) {
 	for _, p := range f.Peers {
 		r := ResetState{Node: p.Node.ID, Name: p.Node.Name, Observed: true, GuestsUnknown: true}
 		w := ResetWitness(f, &r)
@@ -118,6 +121,10 @@ func reportedFences(f *Facts, incidents *incident.State, known []ResetState) (fe
 		r.Since = w.reset.Add(-proxmox.WatchdogTimeout)
 		r.Foreseen, r.State = r.Since, outage.ResetPresumed
 		r.Cause, r.Why = string(proxmox.FenceUnrenewed), checker.CauseWords(proxmox.FenceUnrenewed).Past
+		if roster.Guests != nil && roster.Alarm.Before(w.reset) {
+			r.setGuests(roster.Guests[r.Name])
+			r.GuestsUnknown = false
+		}
 		followReset(f, &r)
 		fences = append(fences, r)
 	}
@@ -138,6 +145,9 @@ func beginReset(f *Facts, id uint32, n *nodeFence, predicted time.Time) ResetSta
 		Name:     n.in.Node,
 		Since:    f.Now,
 		Foreseen: f.Now}
+	if id != f.Local.ID {
+		r.Silent = n.in.Cut.Likely
+	}
 
 	switch cause := n.out.Cause; {
 	case cause != proxmox.FenceNoQuorum && cause != proxmox.FenceRepaired:
@@ -237,6 +247,12 @@ func ResetWitness(f *Facts, r *ResetState) witness {
 
 // followReset advances one countdown.
 func followReset(f *Facts, r *ResetState) {
+	if r.Superseded {
+		// What the node says about its last reset and its last boot now belongs to the later countdown.
+		followGuests(f, r)
+		return
+	}
+
 	w := ResetWitness(f, r)
 	var n *nodeFence
 	if i := slices.IndexFunc(f.fences, func(n nodeFence) bool { return n.in.Node == r.Name }); i >= 0 {
@@ -259,6 +275,9 @@ func followReset(f *Facts, r *ResetState) {
 		r.State = outage.ResetPrevented
 	}
 
+	if r.State == outage.ResetPrevented {
+		r.Down = nil
+	}
 	if r.WentDown() {
 		wrote := n != nil && lastWrite(&n.in).After(instants.Later(r.At, r.Since).Add(proxmox.LRMRound))
 		r.Back = r.Back || wrote || w.Booted.After(r.Since) || r.Node == f.Local.ID

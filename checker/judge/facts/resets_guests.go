@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,39 +16,52 @@ import (
 
 // This file follows the guests of a node that went down, until they run again or HA has had the time to start them.
 
-type downGuest struct {
-	ID      int
-	Managed bool `json:",omitempty"` // by HA
-}
-
 // service is an HA service with the name of its guest.
 type service struct{ SID, Name string }
 
 // listGuests records the guests and the HA services that run on the node.
 func listGuests(f *Facts, r *ResetState) {
-	s := &f.In.Proxmox
-	names := f.guests[r.Name]
-	r.Guests, r.GuestsUnknown = len(names), len(names) == 0 && !s.Known(proxmox.PartGuests)
-	r.Names = names[:min(len(names), maxNames)]
-	r.Services, r.Down = nil, nil
-	if len(names) == 0 {
-		return
-	}
+	r.setGuests(guestsOn(f, r.Name))
+	r.GuestsUnknown = r.Guests == 0 && !f.In.Proxmox.Known(proxmox.PartGuests)
 
-	for k := range s.Guests {
-		g := &s.Guests[k]
-		if g.Node != r.Name || !g.MayRun() {
+	r.Services = nil
+	for _, g := range r.Down {
+		if found := guestWithID(f, g.ID); g.Managed && found != nil {
+			r.Services = append(r.Services, service{found.SID(), g.Name})
+		}
+	}
+}
+
+func (r *ResetState) setGuests(guests []outage.Guest) {
+	r.Guests, r.Down, r.Names = len(guests), guests, nil
+	for _, g := range guests[:min(len(guests), maxNames)] {
+		r.Names = append(r.Names, g.Name)
+	}
+}
+
+// guestsOn returns the guests that run or may run on a node.
+func guestsOn(f *Facts, node string) (all []outage.Guest) {
+	for k := range f.In.Proxmox.Guests {
+		g := &f.In.Proxmox.Guests[k]
+		if g.Node != node || !g.MayRun() || !slices.Contains(f.guests[node], guestName(g)) {
 			continue
 		}
+
 		v := serviceOf(f, g.SID())
-		managed := v != nil && v.Node == r.Name && v.Countable()
-		if managed {
-			r.Services = append(r.Services, service{v.SID, guestName(g)})
-		}
-		if slices.Contains(names, guestName(g)) {
-			r.Down = append(r.Down, downGuest{g.ID, managed})
-		}
+		all = append(all, outage.Guest{ID: g.ID, Name: guestName(g), Managed: v != nil && v.Node == node && v.Countable()})
 	}
+
+	return all
+}
+
+// guestWithID returns a guest of the present Snapshot, or nil.
+func guestWithID(f *Facts, id int) *proxmox.Guest {
+	all := f.In.Proxmox.Guests
+	if k, found := slices.BinarySearchFunc(all, id, func(g proxmox.Guest, id int) int { return cmp.Compare(g.ID, id) }); found {
+		return &all[k]
+	}
+
+	return nil
 }
 
 // serviceOf returns the HA service with that id, or nil.
@@ -68,7 +82,7 @@ func inferGuests(f *Facts, r *ResetState) {
 		return
 	}
 
-	var names []string
+	var guests []outage.Guest
 	complete := true
 	for k := range s.Guests {
 		g := &s.Guests[k]
@@ -80,46 +94,67 @@ func inferGuests(f *Facts, r *ResetState) {
 		case v == nil || v.State == "ignored":
 			complete = false
 		case v.Countable():
-			names, r.Down = append(names, guestName(g)), append(slices.Clip(r.Down), downGuest{g.ID, true})
+			guests = append(guests, outage.Guest{ID: g.ID, Name: guestName(g), Managed: true})
 		}
 	}
 
-	r.Guests, r.Names = len(names), names[:min(len(names), maxNames)]
-	r.GuestsUnknown = !complete || len(names) == 0
+	r.setGuests(guests)
+	r.GuestsUnknown = !complete || len(guests) == 0
 }
 
-// followGuests records the guests of a node that went down as they are seen running again. A node that has not returned
-// has only its last report.
+// followGuests records the guests of a node that went down as they are seen running again, and where they run afterwards.
 func followGuests(f *Facts, r *ResetState) {
-	if len(r.Down) == 0 {
-		return
-	}
-
-	fresh := r.Back && hasReportedSince(f, r)
-	down := make(map[int]bool, len(r.Down))
-	for _, g := range r.Down {
-		down[g.ID] = true
-	}
-	for k := range f.In.Proxmox.Guests {
-		g := &f.In.Proxmox.Guests[k]
-		if down[g.ID] && g.Running == checker.Yes && hasQuorum(f, g.Node) && (g.Node != r.Name || fresh) {
-			r.Again = append(slices.Clip(r.Again), outage.Restart{Guest: guestName(g), Node: g.Node})
-			down[g.ID], r.Delayed = false, f.Now
+	r.Again = slices.Clone(r.Again)
+	for k, again := range r.Again {
+		if g := guestWithID(f, again.ID); g != nil && g.Running == checker.Yes && g.Node != again.Node && hasQuorum(f, g.Node) {
+			r.Again[k].Node = g.Node // HA moves a guest back when its node has returned.
 		}
 	}
-	r.Down = slices.DeleteFunc(slices.Clone(r.Down), func(g downGuest) bool { return !down[g.ID] })
+
+	r.Down = slices.DeleteFunc(slices.Clone(r.Down), func(down outage.Guest) bool {
+		g := guestWithID(f, down.ID)
+		if g == nil {
+			return false
+		}
+
+		started, runs := runsAgain(f, r, g)
+		if runs {
+			r.Again, r.Delayed = append(r.Again, outage.Restart{Guest: guestName(g), Node: g.Node, ID: g.ID, At: started}), f.Now
+		}
+		return runs
+	})
 
 	r.Awaited = len(r.awaited(f))
 }
 
-// hasReportedSince reports whether the status of a node's guests is newer than its fencing. The other nodes keep its last report, so
-// the guests of a node that reboots within a minute would otherwise seem to run at once.
-func hasReportedSince(f *Facts, r *ResetState) bool {
-	const forgottenAfter = 80 * time.Second // A report counts for a minute, and the list is read every 10 s.
+// reportForgottenAfter is how long after a node went down its last report may still be read. A report counts for a minute, and the
+// list is read every 10 s.
+const reportForgottenAfter = 80 * time.Second
 
-	at := instants.Later(r.At, r.Since)
+// runsAgain reports whether a guest of a node that went down is running, and when it was started. That time is zero if it is unknown.
+//
+// HA's state "started" only means that it has been told to start the guest. The evidence is pvestatd's report, whose uptime also gives
+// the time of the start to a node that reads it much later. The nodes keep the last report from before the reset, and it does not name
+// a node, so it also seems to apply to a guest that HA has just moved.
+func runsAgain(f *Facts, r *ResetState, g *proxmox.Guest) (started time.Time, runs bool) {
+	if g.Running != checker.Yes || !hasQuorum(f, g.Node) {
+		return time.Time{}, false
+	}
 
-	return f.In.Proxmox.Reported[r.Name] > at.Add(proxmox.LRMRound).Unix() || f.Ago(at) > forgottenAfter
+	down, _ := r.DownSince()
+	reset := instants.Later(r.At, r.Since)
+	forgotten := f.Ago(reset) > reportForgottenAfter
+	reported := r.Back && (forgotten || f.In.Proxmox.Reported[r.Name] > reset.Add(proxmox.LRMRound).Unix())
+
+	switch {
+	case g.Started.After(down):
+		return instants.Earlier(g.Started, f.Now), true
+	case g.Started.IsZero(): // The API is the only source.
+		return f.Now, g.Node != r.Name || reported
+	}
+
+	// Either this is still the old report, or the clock of the guest's node is far behind.
+	return time.Time{}, forgotten && (g.Node != r.Name || r.Back)
 }
 
 // awaitsHA reports whether HA still has time to start the guests of a node that went down. A node that returns keeps its
@@ -167,6 +202,16 @@ func AwaitedGuests(f *Facts) int {
 	slices.Sort(ids)
 
 	return len(slices.Compact(ids))
+}
+
+// GuestsDown counts the guests that went down with their node and have not run since, whether HA manages them or not.
+func GuestsDown(f *Facts) int {
+	var resets []outage.Reset
+	for k := range f.Resets {
+		resets = append(resets, f.Resets[k].Reset)
+	}
+
+	return max(len(outage.DowntimesOf(resets).StillDown()), AwaitedGuests(f))
 }
 
 // hasQuorum reports whether a node is known to have quorum, without which it starts no guest: this node has it, and

@@ -54,6 +54,10 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 		if o.Open() {
 			o = o.End(f.Now)
 		}
+		if entry = open.WithKey(o.Key); entry != nil && entry.Alarm.Raised() {
+			// The last notification is sent when the entry ends. Guests may start until then.
+			o.Summary = describe.FenceClauses(f, o.NodesDown(entry.Resets))
+		}
 		return o, alarms.Step(f.Now, o.Alarm)
 	}
 
@@ -71,7 +75,7 @@ func StepOutage(f *facts.Facts, o outage.Outage, alarms policy.Alarms, open inci
 	}, alarms)
 
 	entry.StoreAlarm(f.Now, entry.Alarm.After(&o))
-	o.Summary = describe.FenceClauses(f, o.Fences)
+	o.Summary = describe.FenceClauses(f, o.NodesDown(entry.Resets))
 
 	return o, alarms
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
+	"github.com/quorumwatch/quorumwatch/checker/history/month"
 	"github.com/quorumwatch/quorumwatch/checker/view"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
@@ -18,7 +19,7 @@ import (
 //go:embed past/*.html
 var pastFiles embed.FS
 
-// PastPages draws a sheet and a month as HTML, for the agent's frame or as a file of its own. It is safe for concurrent use.
+// PastPages draws a sheet, a post-mortem and a month as HTML, for the agent's frame or as a file of its own. It is safe for concurrent use.
 type PastPages struct{ templates *template.Template }
 
 // NewPast parses the templates.
@@ -27,6 +28,7 @@ func NewPast() PastPages {
 		"number":  number,
 		"length":  evidence.Length,
 		"utc":     func(layout string, t time.Time) string { return t.UTC().Format(layout) },
+		"minutes": month.Minutes,
 		"plain":   format.Plain,
 		"runbook": view.Runbook,
 	})

@@ -14,7 +14,11 @@ import (
 
 // Month draws a month with its lines. root leads to the front page of the agent; a file has none.
 func (p PastPages) Month(m *month.Month, lines month.Lines, root string) (PastPage, error) {
-	return p.draw("month", "30-day report", monthView{Month: m, Lines: lines, Root: root})
+	title := "30-day report"
+	if m.Calendar {
+		title = "Report for " + m.Period()
+	}
+	return p.draw("month", title, monthView{Month: m, Lines: lines, Root: root})
 }
 
 // monthView is the data of the template.
@@ -22,6 +26,45 @@ type monthView struct {
 	*month.Month
 	Lines month.Lines
 	Root  string
+}
+
+// periodLink leads to the report about another period.
+type periodLink struct {
+	Text string
+	URL  template.URL // It is empty for the period that is shown.
+}
+
+// Periods returns the last 30 days, and the calendar months that they reach into.
+func (v monthView) Periods() []periodLink {
+	links := []periodLink{{Text: "Last 30 days"}}
+	if v.Calendar {
+		links[0].URL = "month"
+	}
+
+	for _, day := range []time.Time{v.Made, v.Made.AddDate(0, 0, -v.Made.Day())} {
+		l := periodLink{Text: day.Format("January 2006")}
+		if l.Text != v.Period() {
+			l.URL = template.URL("month?at=" + day.Format("2006-01"))
+		}
+		links = append(links, l)
+	}
+	return links
+}
+
+// OutageURL returns the address of the post-mortem of an outage. A file has none.
+func (v monthView) OutageURL(o month.Outage) template.URL {
+	if v.Root == "" {
+		return ""
+	}
+	return template.URL(v.Root + view.IncidentLink(o.Key, o.From))
+}
+
+// OutageLength words how long an outage has lasted.
+func (monthView) OutageLength(o month.Outage) string {
+	if o.Open {
+		return format.Whole(o.To.Sub(o.From)) + " so far"
+	}
+	return format.Whole(o.To.Sub(o.From))
 }
 
 // dayRow is one day of the calendar.
@@ -135,7 +178,7 @@ func newCell(x float64, w month.Worst, length time.Duration, clustered bool) cel
 
 // cells returns the hours of a day that have begun.
 func (v monthView) cells(d *month.Day, notes []note) (cells []cell) {
-	isToday := d == &v.Days[len(v.Days)-1]
+	isToday := d == &v.Days[len(v.Days)-1] && v.To.Equal(v.Made)
 	for hour, w := range d.Hours {
 		if isToday && hour > v.Made.Hour() {
 			break

@@ -28,6 +28,7 @@ func newKeeper(c Config, s sources, out outputs, h *history.History, state *stat
 		Points:   h.PointsUntilNow,
 		Setup:    setup.read,
 		Tasks:    func() []proxmox.Task { return s.pve().Tasks },
+		Guests:   func() []proxmox.Guest { return s.pve().Guests },
 		Standby:  s.role.standby.Load,
 		Recalled: out.memoryStore.recalled,
 		Earlier:  func() *trace.Trace { return out.memoryStore.earlierRecord.Swap(nil) },

@@ -87,7 +87,7 @@ func (v snapshot) feedback(ctx context.Context, q url.Values, log feedback.Log) 
 	if err != nil {
 		return nil, err
 	}
-	e := find(v.entries, q.Get("incident"), at)
+	e := v.find(q.Get("incident"), at)
 	if e == nil {
 		return nil, v.noIncident(q.Get("incident"), at)
 	}

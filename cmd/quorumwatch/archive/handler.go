@@ -12,9 +12,11 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/history/evidence"
 	"github.com/quorumwatch/quorumwatch/checker/history/month"
+	"github.com/quorumwatch/quorumwatch/checker/history/postmortem"
 	"github.com/quorumwatch/quorumwatch/checker/view/page"
 	"github.com/quorumwatch/quorumwatch/checker/view/web"
 )
@@ -106,20 +108,36 @@ func (h *handler) sheetPage(v snapshot, r *http.Request, root string) (page.Past
 		q.Set("incident", s.Incident.Key)
 		q.Set("at", strconv.FormatInt(s.Incident.Since.Unix(), 10))
 	}
-	return h.pages().Sheet(s, page.SheetPlace{Root: root, Query: q, Cost: true})
+	place := page.SheetPlace{Root: root, Query: q, Cost: true}
+	if asksForProvider(q) {
+		return h.pages().Sheet(s, place)
+	}
+
+	q.Del(page.ReportParameter)
+	switch outage, err := v.postMortem(s); {
+	case err != nil:
+		return page.PastPage{}, err
+	case outage != nil:
+		return h.pages().PostMortem(outage, s, place)
+	}
+	return h.pages().Sheet(s, place)
 }
 
-func (h *handler) monthPage(v snapshot, _ *http.Request, root string) (page.PastPage, error) {
-	m, err := v.month()
+func (h *handler) monthPage(v snapshot, r *http.Request, root string) (page.PastPage, error) {
+	in, err := v.monthOf(r.URL.Query())
 	if err != nil {
 		return page.PastPage{}, err
 	}
-	return h.drawMonth(v, m, root)
+	m, err := month.Make(in)
+	if err != nil {
+		return page.PastPage{}, err
+	}
+	return h.drawMonth(in, m, root)
 }
 
 // drawMonth draws a month. Only its page has the charts of the lines.
-func (h *handler) drawMonth(v snapshot, m *month.Month, root string) (page.PastPage, error) {
-	lines, err := month.MakeLines(v.monthInput(), m.Days[0].Begin)
+func (h *handler) drawMonth(in month.Input, m *month.Month, root string) (page.PastPage, error) {
+	lines, err := month.MakeLines(in, m.Days[0].Begin)
 	if err != nil {
 		return page.PastPage{}, err
 	}
@@ -189,6 +207,9 @@ type SheetAnswer struct {
 	Headline string            `json:"headline"`
 	Lead     string            `json:"lead"`
 	Figures  *evidence.Figures `json:"figures,omitempty"` // They are those of the first pair.
+
+	// PostMortem is nil unless the incident belongs to an outage.
+	PostMortem *postmortem.Report `json:"post_mortem,omitempty"`
 }
 
 func (h *handler) sheet(v snapshot, r *http.Request) (result, error) {
@@ -203,6 +224,10 @@ func (h *handler) sheet(v snapshot, r *http.Request) (result, error) {
 		value.Figures = new(s.Pairs[0].Figures())
 	}
 
+	if value.PostMortem, err = v.postMortem(s); err != nil {
+		return result{}, err
+	}
+
 	const stamp = "20060102-150405"
 	name := "quorumwatch-path-" + s.Made.UTC().Format(stamp)
 	if s.Incident != nil {
@@ -212,12 +237,21 @@ func (h *handler) sheet(v snapshot, r *http.Request) (result, error) {
 	draw := func() (page.PastPage, error) {
 		return h.pages().Sheet(s, page.SheetPlace{Cost: q.Get("cost") == "true"})
 	}
+	if value.PostMortem != nil && q.Get(page.ReportParameter) == page.PostMortemReport {
+		name = "quorumwatch-outage-" + value.PostMortem.From.UTC().Format(stamp)
+		draw = func() (page.PastPage, error) { return h.pages().PostMortem(value.PostMortem, s, page.SheetPlace{}) }
+	}
 	return result{value: value, name: name, draw: draw}, nil
 }
 
-func (h *handler) month(v snapshot, _ *http.Request) (result, error) {
-	m, err := v.month()
-	draw := func() (page.PastPage, error) { return h.drawMonth(v, m, "") }
+func (h *handler) month(v snapshot, r *http.Request) (result, error) {
+	in, err := v.monthOf(r.URL.Query())
+	if err != nil {
+		return result{}, err
+	}
+
+	m, err := month.Make(in)
+	draw := func() (page.PastPage, error) { return h.drawMonth(in, m, "") }
 	return result{value: m, name: "quorumwatch-month-" + v.report.At.Format("20060102"), draw: draw}, err
 }
 
@@ -229,5 +263,10 @@ func (h *handler) feedback(v snapshot, r *http.Request) (result, error) {
 func (h *handler) incidents(v snapshot, r *http.Request) (result, error) {
 	q := r.URL.Query()
 	since, err := instant(q, "since", v.report.At)
-	return result{value: v.incidents().Select(q.Get("key"), since)}, err
+
+	key := q.Get("key")
+	if e := v.find(key, time.Time{}); e != nil && key != Newest && !hasKey(&e.Incident, key) {
+		key = e.Incident.Key // Another node has given that key to this outage.
+	}
+	return result{value: v.incidents().Select(key, since)}, err
 }

@@ -1,5 +1,5 @@
 // Package archive keeps what an agent needs to look back, and serves it: the evidence of each incident or of any period,
-// and the summary of the month. The packages evidence and month compute these, and package page shows them.
+// the post-mortem of each outage, and the summary of the month. The packages evidence, postmortem and month compute these, and package page shows them.
 //
 // # Files
 //
@@ -35,7 +35,8 @@ type Config struct {
 	Points  evidence.Points
 	Setup   func() month.Setup
 	Tasks   func() []proxmox.Task
-	Standby func() bool // Another agent owns the files.
+	Guests  func() []proxmox.Guest // It may be nil.
+	Standby func() bool            // Another agent owns the files.
 
 	// Recalled delivers the incidents that an earlier run has stored as open, before the first Report that continues them.
 	Recalled <-chan []checker.Incident

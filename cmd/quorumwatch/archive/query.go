@@ -35,7 +35,7 @@ func refuse(status int, hint, format string, args ...any) error {
 	return &Refusal{Status: status, Reason: fmt.Sprintf(format, args...), Hint: hint}
 }
 
-// ParseTime reads an instant: a time before now such as 90m or 7d, a date with or without a time in the zone of now, a time
+// ParseTime reads an instant: a time before now such as 90m or 7d, a month or a date with or without a time in the zone of now, a time
 // as in RFC 3339, or the seconds since 1970.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	const firstUnix = 1e8 // A smaller number is a duration without its unit.
@@ -47,7 +47,7 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		return now.Add(-ago), nil
 	}
 
-	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", time.DateOnly, "2006-01"} {
 		if t, err := time.ParseInLocation(layout, text, now.Location()); err == nil {
 			return t, nil
 		}
@@ -149,10 +149,17 @@ func (k *Keeper) Month(ctx context.Context) (*month.Month, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.month()
+	return month.Make(v.monthInput())
 }
 
-func (v snapshot) month() (*month.Month, error) { return month.Make(v.monthInput()) }
+// monthOf returns the input of the month that a query selects: the calendar month around an instant, or else the last 30 days.
+func (v snapshot) monthOf(q url.Values) (in month.Input, err error) {
+	in = v.monthInput()
+	if in.Calendar, err = instant(q, "at", v.report.At); err == nil && in.Calendar.After(v.report.At) {
+		err = refuse(http.StatusBadRequest, "choose this month or an earlier one, such as "+v.report.At.Format("2006-01"), "at: %s is in the future", q.Get("at"))
+	}
+	return in, err
+}
 
 func (v snapshot) monthInput() month.Input {
 	all := v.incidents()
@@ -182,11 +189,23 @@ func (v snapshot) fillIncident(s *evidence.Report, q url.Values, choice evidence
 	}
 
 	key := q.Get("incident")
-	e := find(v.entries, key, at)
+	e := v.find(key, at)
 	if e == nil {
 		return v.noIncident(key, at)
 	}
 
+	if err := v.fillEntry(s, e); err != nil {
+		return err
+	}
+	if !s.Show(choice) {
+		return refuse(http.StatusNotFound, "omit the peer and the link, or ask for a period instead of the incident",
+			"incident %s has no record of that path", s.Incident.Key)
+	}
+	return nil
+}
+
+// fillEntry gives a sheet the incident and the pairs of an entry.
+func (v snapshot) fillEntry(s *evidence.Report, e *entry) (err error) {
 	s.Incident = &e.Incident
 	s.Pairs, err = v.pairsOf(e)
 	_, damaged := errors.AsType[*statedir.UnusableError](err)
@@ -196,10 +215,6 @@ func (v snapshot) fillIncident(s *evidence.Report, q url.Values, choice evidence
 
 	all := v.incidents()
 	s.LimitToFault(slices.Concat(all.Open, all.Past))
-	if !s.Show(choice) {
-		return refuse(http.StatusNotFound, "omit the peer and the link, or ask for a period instead of the incident",
-			"incident %s has no record of that path", s.Incident.Key)
-	}
 	return nil
 }
 
