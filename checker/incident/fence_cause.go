@@ -73,6 +73,14 @@ func (c *FenceCause) describes(i *Incident) bool {
 	return c.Cause == i.Cause && c.Place.Key() == i.Place.Key() && c.Returned.Equal(i.Returned)
 }
 
+// wasPartOf reports whether a partition has turned out to be that of a switch. A node that was alone has blamed its own network, and
+// has learned only after its reboot that the others could not reach each other either.
+func (c *FenceCause) wasPartOf(i *Incident) bool {
+	grown := i.Place.Inside && len(i.Place.Side) > len(c.Place.Side) && i.Place.contains(c.Place)
+
+	return grown && c.Cause == Cut && i.Cause == Cut && c.Returned.Equal(i.Returned)
+}
+
 // continuesIn reports whether the present fault of an incident is the same one, or what a partial repair has left of it.
 func (c *FenceCause) continuesIn(i *Incident) bool {
 	sameKind := c.Cause == i.Cause || (c.Cause.IsLossOrDelay() && i.Cause.IsLossOrDelay())
@@ -116,7 +124,7 @@ func (s *State) holdPeriod(e *Evidence, i *Incident) {
 func (i *Incident) restoreFenceCause() {
 	kept := i.FenceCause
 	i.FenceCause = nil
-	if kept == nil || kept.describes(i) || !i.hasFenced(time.Time{}) {
+	if kept == nil || kept.describes(i) || kept.wasPartOf(i) || !i.hasFenced(time.Time{}) {
 		return
 	}
 

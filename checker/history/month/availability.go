@@ -91,10 +91,13 @@ func (m *Month) Coverage() string {
 		return text + " " + m.Node.Name + " has measured all of it."
 	}
 
-	const rest = "%s The history of %s covers %s of it. The other %s are unknown, and do not count as available: " +
-		"the history is kept for 30 days, and lacks the times in which the node or its agent was not running."
+	const why = "The history is kept for 30 days, and lacks the times in which the node or its agent was not running."
+	if a.Measured < checker.Seconds(leastMissing) {
+		return text + " " + why
+	}
 
-	return fmt.Sprintf(rest, text, m.Node.Name, format.Rough(a.Measured.Duration()), format.Rough(a.Unmeasured.Duration()))
+	return fmt.Sprintf("%s The history of %s covers %s of it. It has no data for %s, and that time does not count as available. %s",
+		text, m.Node.Name, format.Rough(a.Measured.Duration()), format.Rough(a.Unmeasured.Duration()), why)
 }
 
 // Minutes words a sum of the report.
@@ -107,7 +110,7 @@ func Minutes(sum checker.Seconds, atLeast bool) string {
 	case atLeast:
 		return "at least " + text
 	case sum == 0:
-		return "none"
+		return "none recorded"
 	}
 
 	return text

@@ -116,6 +116,10 @@ func (m *maker) contributes(i *checker.Incident) bool {
 		return false
 	}
 
+	if m.entry.Place.Inside && i.Cause == m.entry.Cause && i.Since.Sub(m.entry.Since).Abs() <= together {
+		return false // This is another node's view of the same switch.
+	}
+
 	// Nodes that reboot cause gaps and stalls of their own, which are effects of the outage.
 	return len(m.down) == 0 || i.Since.Before(m.down[0].At)
 }
@@ -207,7 +211,11 @@ func (m *maker) evidence() []string {
 	all := []string{}
 	if s := m.Evidence; len(s.Pairs) > 0 && s.Headline() != evidence.Title(m.entry)+"." {
 		p := &s.Pairs[0]
-		all = append(all, fmt.Sprintf("Probes on link %d between %s and %s: %s", p.Link, p.From.Node.Name, p.To.Node.Name, s.Headline()))
+		text := fmt.Sprintf("Probes on link %d between %s and %s: %s", p.Link, p.From.Node.Name, p.To.Node.Name, s.Headline())
+		if len(m.down) > 0 {
+			text += " The time in which a node was down is not counted."
+		}
+		all = append(all, text)
 	}
 	if reason := evidence.Reason(m.entry); reason != "" {
 		all = append(all, reason)

@@ -46,7 +46,7 @@ func TestPostMortem(t *testing.T) {
 		{
 			name: "switch", cluster: scenario.Cluster{Sites: []int{3}, Links: 1}, down: []uint32{1, 2, 3},
 			faults: []fault.Fault{{What: fault.Silent, Nodes: []uint32{1, 2, 3}, Peers: []uint32{1, 2, 3}, Link: all, From: 20 * s, Until: 130 * s}},
-			says:   []string{"a1, a2 and a3 were fenced, and 9 guests were down"}, never: "further vote",
+			says:   []string{"a1, a2 and a3 were fenced, and 9 guests were down", "The network of the whole cluster"}, never: "further vote",
 		},
 		{
 			name: "power", cluster: scenario.Cluster{Sites: []int{3}, Links: 1}, down: []uint32{3},
