@@ -97,7 +97,8 @@ func (m *maker) guestNotes() (notes []string) {
 		}
 	}
 	for _, n := range m.entry.Result.Stopped {
-		if !slices.ContainsFunc(m.entry.Resets, func(r outage.Reset) bool { return r.Node == n.ID }) && n.ID != m.Report.Node.ID {
+		ran := n.ID == m.Report.Node.ID || slices.Contains(m.entry.Result.Running, n)
+		if !ran && !slices.ContainsFunc(m.entry.Resets, func(r outage.Reset) bool { return r.Node == n.ID }) {
 			unwatched = append(unwatched, n.Name)
 		}
 	}

@@ -72,7 +72,7 @@ func TestCalendarMonth(t *testing.T) {
 
 	w := newWorld(t, "", december.Add(-90*time.Second))
 	w.points = func(_ history.Series, at time.Time) (history.Point, bool) {
-		return history.Point{Token: format.Seconds(3 * time.Second)}, !at.Before(december.Add(-10 * day))
+		return history.Point{Token: format.Seconds(3 * time.Second), WorstGap: format.Seconds(time.Second)}, !at.Before(december.Add(-10 * day))
 	}
 	w.fence(2)
 
