@@ -66,8 +66,9 @@ var remedies = []remedy{
 		"With the default timers, knet leaves a lossy link sooner. That would have helped as long as the other link worked.",
 	},
 	{
-		[]string{lint.CodeSharedWithMigration, lint.CodeSharedWithGuests}, func(m *maker) bool { return m.has(incident.Delay) },
-		"The link had high latency. If this traffic filled it, a separate network would have prevented that.",
+		[]string{lint.CodeSharedWithMigration, lint.CodeSharedWithGuests},
+		func(m *maker) bool { return m.has(incident.Delay) || m.has(incident.Loss) },
+		"If this traffic caused the packet loss or latency, a separate network would have prevented it.",
 	},
 	{
 		[]string{lint.CodeBondLACPSlow}, func(m *maker) bool { return m.has(incident.Flows) || m.ofNetwork() && len(m.entry.Place.Side) == 1 },
