@@ -83,7 +83,8 @@ func guestRequests() (all []string) {
 	}
 
 	for _, path := range paths {
-		for _, query := range []string{"", "format=text", "format=html", "incident=last", "incident=last&format=html&cost=true", "from=a1&to=b1&stop=a2", "stop=a2", "from=a1&to=b1"} {
+		for _, query := range []string{"", "format=text", "format=html", "incident=last", "incident=last&format=html&cost=true", "incident=last&format=html&report=post-mortem",
+			"from=a1&to=b1&stop=a2", "stop=a2", "from=a1&to=b1"} {
 			all = append(all, path+"?"+query)
 		}
 	}

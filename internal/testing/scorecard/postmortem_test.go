@@ -37,9 +37,11 @@ func TestPostMortem(t *testing.T) {
 		down    []uint32 // These nodes go down, each with three guests.
 		says    []string
 		never   string
+
+		management Management
 	}{
 		{
-			name: "site", cluster: scenario.Cluster{Sites: []int{3, 2}, Links: 1}, down: []uint32{4, 5},
+			name: "site", management: ManagementWorks, cluster: scenario.Cluster{Sites: []int{3, 2}, Links: 1}, down: []uint32{4, 5},
 			faults: []fault.Fault{{What: fault.Silent, Nodes: []uint32{4, 5}, Link: all, From: 20 * s, Until: 240 * s}},
 			says:   []string{"b1 and b2 were fenced, and 6 guests were down", "second link"},
 		},
@@ -49,7 +51,12 @@ func TestPostMortem(t *testing.T) {
 			says:   []string{"a1, a2 and a3 were fenced, and 9 guests were down", "The network of the whole cluster"}, never: "further vote",
 		},
 		{
-			name: "power", cluster: scenario.Cluster{Sites: []int{3}, Links: 1}, down: []uint32{3},
+			name: "switch-beside-management", cluster: scenario.Cluster{Sites: []int{3}, Links: 1}, down: []uint32{1, 2, 3}, management: ManagementWorks,
+			faults: []fault.Fault{{What: fault.Silent, Nodes: []uint32{1, 2, 3}, Peers: []uint32{1, 2, 3}, Link: all, From: 20 * s, Until: 130 * s}},
+			says:   []string{"a1, a2 and a3 were fenced, and 9 guests were down", "not a power loss"},
+		},
+		{
+			name: "power", management: ManagementWorks, cluster: scenario.Cluster{Sites: []int{3}, Links: 1}, down: []uint32{3},
 			faults: []fault.Fault{{What: fault.PowerOff, Nodes: []uint32{3}, From: 20 * s, Until: 200 * s}},
 			says:   []string{"a3 went down, and 3 guests were down", "power loss"}, never: "second link",
 		},
@@ -78,7 +85,7 @@ func TestPostMortem(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := Case{
 				Name: test.name, Seed: 1, Kind: Fence, Cluster: test.cluster, Distance: 2 * time.Millisecond,
-				Armed: true, BootAfter: 30 * s, Faults: test.faults, Tail: 6 * time.Minute,
+				Armed: true, Management: test.management, BootAfter: 30 * s, Faults: test.faults, Tail: 6 * time.Minute,
 			}
 
 			record(t, c, func(p *recorder) {
