@@ -52,6 +52,9 @@ func writePostMortem(w io.Writer, r *postmortem.Report, zone *time.Location) err
 	prevention := []string{r.Prevention.Warning, r.Prevention.Summary}
 	for _, x := range r.Prevention.Improvements {
 		prevention = append(prevention, "- "+x.Title+" "+x.Fix+" "+x.Effect)
+		if x.Command != "" {
+			prevention = append(prevention, "  "+x.Command)
+		}
 	}
 	section("What would have prevented it", prevention...)
 	out.Line("")

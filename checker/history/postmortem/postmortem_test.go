@@ -15,6 +15,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -108,16 +109,19 @@ func TestPrevention(t *testing.T) {
 	}{
 		"a cable":       {func(*checker.Incident) {}, []string{lint.CodeSingleLink}},
 		"a power loss":  {func(i *checker.Incident) { i.Resets[0].State = outage.ResetOff }, nil},
-		"an even split": {func(i *checker.Incident) { i.Place = halves }, []string{lint.CodeSingleLink, lint.CodeEvenSplit}},
+		"an even split": {func(i *checker.Incident) { i.Place = halves }, []string{lint.CodeSingleLink, whatif.LimitVotes}},
 		"a dead switch": {func(i *checker.Incident) { i.Place.Side, i.Place.Inside = []uint32{1, 2, 3, 4}, true }, []string{lint.CodeSingleLink}},
 		"congestion":    {func(i *checker.Incident) { i.Cause = incident.Delay }, []string{lint.CodeSingleLink, lint.CodeSharedWithMigration}},
 		"a hung LRM":    {func(i *checker.Incident) { i.Cause = incident.Watchdog }, []string{lint.CodeCorosyncVersion}},
 		"a stall":       {func(i *checker.Incident) { i.Cause = incident.Stall }, nil},
 	} {
 		in, i := fence()
-		in.Report.Findings = nil
-		for _, code := range []string{lint.CodeCorosyncVersion, lint.CodeEvenSplit, lint.CodeSharedWithMigration, lint.CodeSingleLink} {
-			in.Report.Findings = append(in.Report.Findings, checker.Finding{Code: code, Title: format.TextOf(code)})
+		in.Report.Findings = []checker.Finding{{Key: "single-link:link0", Code: lint.CodeSingleLink}}
+		in.Report.Improvements = &checker.Improvements{
+			Open: []whatif.Todo{
+				{Name: whatif.LimitLinks, Findings: []string{"single-link:link0"}}, {Name: whatif.LimitVotes}, {Name: lint.CodeCorosyncVersion},
+			},
+			Accepted: []whatif.Todo{{Name: lint.CodeSharedWithMigration}},
 		}
 		test.edit(i)
 
@@ -129,6 +133,16 @@ func TestPrevention(t *testing.T) {
 		if !slices.Equal(got, test.want) || strings.HasPrefix(p.Summary, "None") != (len(got) == 0) {
 			t.Errorf("%s: %q: %v, want %v", name, p.Summary, got, test.want)
 		}
+	}
+}
+
+// TestPreventionWithoutList: a list that has not been computed is not an empty one.
+func TestPreventionWithoutList(t *testing.T) {
+	in, _ := fence()
+	in.Report.Improvements = nil
+
+	if p := postmortem.Make(in).Prevention; !strings.Contains(p.Summary, "has not examined") {
+		t.Error(p.Summary)
 	}
 }
 

@@ -3,12 +3,14 @@ package postmortem
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/lint"
 	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/checker/view"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
@@ -25,18 +27,26 @@ type Prevention struct {
 
 // Improvement is a point of `check`, with what it has to do with the outage.
 type Improvement struct {
-	Code   string `json:"code"`
-	Title  string `json:"title"`
-	Fix    string `json:"fix"`
-	Effect string `json:"effect"`
+	Code    string `json:"code"`
+	Title   string `json:"title"`
+	Fix     string `json:"fix"`
+	Command string `json:"command,omitempty"` // It carries Fix out, or prints how.
+	Effect  string `json:"effect"`
 }
 
-// improvementsOf returns the present list of `check`, without Effect. It is this package's only access to that list.
+// improvementsOf returns the present list of `check` with its accepted points, and without Effect. It is this package's only access to
+// that list. A point that stands for findings has the code of the first, which is more specific than its name.
 func improvementsOf(r *checker.Report) (all []Improvement) {
-	for k := range r.Findings {
-		if f := &r.Findings[k]; f.Incident == "" {
-			all = append(all, Improvement{Code: f.Code, Title: view.Sentence(f.Title.String()), Fix: view.Sentence(f.Advice)})
+	if r.Improvements == nil {
+		return nil
+	}
+
+	for _, t := range slices.Concat(r.Improvements.Open, r.Improvements.Accepted) {
+		x := Improvement{Code: t.Name, Title: view.Sentence(t.Text), Fix: view.Sentence(strings.TrimSuffix(t.Step, ":")), Command: t.Command}
+		if k := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return slices.Contains(t.Findings, f.Key) }); k >= 0 {
+			x.Code = r.Findings[k].Code
 		}
+		all = append(all, x)
 	}
 
 	return all
@@ -71,6 +81,11 @@ var remedies = []remedy{
 		"If this traffic caused the packet loss or latency, a separate network would have prevented it.",
 	},
 	{
+		[]string{string(proxmox.Backup), string(proxmox.Migration), string(proxmox.Replication)},
+		func(m *maker) bool { return m.has(incident.Delay) || m.has(incident.Loss) },
+		"If such a job filled the link at that time, a bandwidth limit would have left room for Corosync.",
+	},
+	{
 		[]string{lint.CodeBondLACPSlow}, func(m *maker) bool { return m.has(incident.Flows) || m.ofNetwork() && len(m.entry.Place.Side) == 1 },
 		"If a member of the bond failed, the fast LACP rate would have removed it after 3 s instead of 90 s.",
 	},
@@ -84,11 +99,12 @@ var remedies = []remedy{
 		"A service of the node failed. The update would have prevented that if the node's log shows this defect.",
 	},
 	{
-		[]string{lint.CodeTwoNodes, lint.CodeEvenSplit, lint.CodeSiteDecides, lint.CodeDeviceInside, lint.CodeDeviceNear}, (*maker).lackedTieBreaker,
+		[]string{whatif.LimitVotes, lint.CodeTwoNodes, lint.CodeEvenSplit, lint.CodeSiteDecides, lint.CodeDeviceInside, lint.CodeDeviceNear},
+		(*maker).lackedTieBreaker,
 		"Neither side had enough votes of its own. A further vote at an independent site would have kept one side running.",
 	},
 	{
-		[]string{lint.CodeFenceBudget, lint.CodeDeviceSync}, (*maker).fencedWhileRingFormed,
+		[]string{whatif.LimitFence, lint.CodeFenceBudget, lint.CodeDeviceSync}, (*maker).fencedWhileRingFormed,
 		"A node was fenced while Corosync formed a new ring. Shorter timeouts would have left more time to renew its watchdog.",
 	},
 }
@@ -108,6 +124,8 @@ func (m *maker) prevention() (p Prevention) {
 	switch n := len(p.Improvements); {
 	case n > 0:
 		p.Summary = fmt.Sprintf("Of the improvements %s, %d %s to this outage.", present, n, format.Plural(n, "applies", "apply"))
+	case m.Report.Improvements == nil:
+		p.Summary = "The agent has not examined the cluster yet. Run `quorumwatch check`, or open this report again in a minute."
 	case m.onlyPowerLoss():
 		p.Summary = "None of the improvements " + present + " would have kept a node from going down. Check its power supply and its log."
 	default:
