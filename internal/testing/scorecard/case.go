@@ -62,7 +62,8 @@ type Case struct {
 	// Tail is how long the agents get after the last fault to end their alerts. The case ends 90 s after they have, if that is sooner.
 	Tail time.Duration
 
-	withoutAgents bool // Only Corosync and HA are played.
+	withoutAgents    bool // Only Corosync and HA are played.
+	withImprovements bool // The agents compute the list of check, which takes time.
 }
 
 // Kind is the family of a case.

@@ -43,6 +43,7 @@ func record(t *testing.T, c Case, act func(*recorder)) *Record {
 		Conf: c.conf(), Seed: c.Seed, Sites: c.Cluster.SitesByNode(), Delay: c.delays(), BootAfter: c.BootAfter,
 		Prepare: func(n *simulation.Node) {
 			n.NoAgent, n.Config.Settings.Receivers[0].Repeat = c.withoutAgents, 4*time.Hour
+			n.Config.SkipImprovements = !c.withImprovements
 		},
 	}
 	if c.Management != "" {

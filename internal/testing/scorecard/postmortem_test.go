@@ -85,7 +85,7 @@ func TestPostMortem(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := Case{
 				Name: test.name, Seed: 1, Kind: Fence, Cluster: test.cluster, Distance: 2 * time.Millisecond,
-				Armed: true, Management: test.management, BootAfter: 30 * s, Faults: test.faults, Tail: 6 * time.Minute,
+				Armed: true, Management: test.management, BootAfter: 30 * s, Faults: test.faults, Tail: 6 * time.Minute, withImprovements: true,
 			}
 
 			record(t, c, func(p *recorder) {
