@@ -13,7 +13,9 @@ import (
 
 // turn reports whether this node has to send a notification now. There is no leader. The agents that reach each other all compute
 // the same order: first the sender of the last notification about the incident, then the others by node id, and last those that are
-// impaired or whose last call failed. The first agent sends at once. The others take over in turn if the notification is still due,
+// impaired or whose last call failed. Across a partition, the side with quorum comes first.
+//
+// The first agent sends at once. The others take over in turn if the notification is still due,
 // and announce that in their bulletins first.
 func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 	if l.config.Everyone {
@@ -50,7 +52,11 @@ func (l *ledger) turn(now time.Time, m *due, s Input) bool {
 			continue
 		}
 		failing := p.Receivers[same].Failing || slices.Contains(impaired, p.Node)
-		first := cmp.Or(falseFirst(failing, ownFailing), falseFirst(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
+		bySide := 0
+		if losing := s.Report.Alerts.LoseQuorum; across {
+			bySide = falseFirst(slices.Contains(losing, p.Node), slices.Contains(losing, l.node))
+		}
+		first := cmp.Or(falseFirst(failing, ownFailing), bySide, falseFirst(p.Node != m.by, l.node != m.by), cmp.Compare(p.Node, l.node)) < 0
 		if first {
 			ahead++
 			if m.Status == Resolved || p.HasOpen(m.Incident.Key) || (m.Outage != nil && p.HasPaged()) {

@@ -31,6 +31,9 @@ type Alerts struct {
 
 	// Impaired are the nodes that should leave the sending to others.
 	Impaired []uint32
+
+	// LoseQuorum should leave it to another side of the partition, which is not fenced and sees what becomes of the guests.
+	LoseQuorum []uint32
 }
 
 // Alert is what a receiver should know about one outage, or about one fault that belongs to none.

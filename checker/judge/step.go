@@ -60,12 +60,8 @@ func conclude(f *facts.Facts, applied []rules.Rule, prev, next *State) checker.R
 }
 
 // impairedSenders returns the nodes that should leave the sending of notifications to others. Proxmox VE's notifications need
-// /etc/pve, and an agent without Corosync cannot say which side has quorum. The side that keeps quorum is not fenced, and sees what
-// becomes of the guests.
+// /etc/pve, and an agent without Corosync cannot say which side has quorum.
 func impairedSenders(f *facts.Facts) (nodes []uint32) {
-	if f.Split != nil {
-		nodes = checker.IDsOf(f.Split.Loses)
-	}
 	if f.Clustered && !f.Daemon.Fresh {
 		nodes = append(nodes, f.Local.ID)
 	}

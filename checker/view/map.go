@@ -268,9 +268,14 @@ func (n *MapNode) showFence(fence *outage.Reset, zone *time.Location) {
 
 // Faults returns a sentence for each fault within the site.
 func (s *MapSite) Faults() (faults []Statement) {
+	where := "within " + s.Title
+	if s.Name == "" { // The title is "all nodes" or the like.
+		where = "between " + s.Title
+	}
+
 	for _, rail := range s.Rails {
 		if rail.Faulty() {
-			faults = append(faults, Statement{Mark: rail.Mark, Text: rail.Sentence("within " + s.Title)})
+			faults = append(faults, Statement{Mark: rail.Mark, Text: rail.Sentence(where)})
 		}
 	}
 

@@ -145,14 +145,14 @@ func (s *site) latency() Criterion {
 	return c
 }
 
-// mostJitter is the share of the token timeout by which slow round trips may exceed the median. From there on, the agents report a path.
-const mostJitter = 0.05
+// MostJitter is the share of the token timeout by which slow round trips may exceed the median. From there on, the agents report a path.
+const MostJitter = 0.05
 
 // jitter uses the 99.9th percentile, because the 99th would hide a quarter of an hour of congestion in a day.
 func (s *site) jitter() Criterion {
-	limit := time.Duration(mostJitter * float64(s.planned.Timeouts.Token))
+	limit := time.Duration(MostJitter * float64(s.planned.Timeouts.Token))
 	c := Criterion{Name: CriterionJitter, Source: "the threshold of quorumwatch's agents; Proxmox VE warns of jitter, but gives no figure",
-		Limit: fmt.Sprintf("99.9 %% of the round trips within %s of the median (%.0f %% of the token timeout)", format.Time(limit), 100*mostJitter)}
+		Limit: fmt.Sprintf("99.9 %% of the round trips within %s of the median (%.0f %% of the token timeout)", format.Time(limit), 100*MostJitter)}
 
 	return s.onEachPath(c, func(c *Criterion, l leg) {
 		spread := max(0, l.P999-l.P50).Duration()

@@ -19,7 +19,7 @@ import (
 func List(r *checker.Report, d *outage.Danger, impaired []uint32) checker.Alerts {
 	list := checker.Alerts{GoodNewsWaits: d.Near, Impaired: impaired}
 	if o := r.Outcome; o != nil && len(o.Partitions) > 1 {
-		list.Side = o.Partitions[0].Nodes
+		list.Side, list.LoseQuorum = o.Partitions[0].Nodes, checker.IDsOf(o.Loses)
 	}
 
 	var entry *checker.Incident

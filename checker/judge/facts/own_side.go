@@ -114,7 +114,8 @@ func quorumOfOthers(f *Facts, earlier map[uint32]bool) map[uint32]bool {
 	maps.Copy(all, earlier)
 	for _, p := range f.Split.Partitions {
 		for _, n := range p.Nodes {
-			if p.Apart && p.Basis == checker.BasisObserved && HeardAcross(f, f.Peer(n.ID)) {
+			// To a node that has booted during the partition, a result that was reported long ago would look new.
+			if peer := f.Peer(n.ID); p.Apart && p.Basis == checker.BasisObserved && HeardAcross(f, peer) && peer.State.SeenMember {
 				all[n.ID] = p.Quorate
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
+	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/stats"
 	"github.com/quorumwatch/quorumwatch/proxmox"
@@ -17,7 +18,7 @@ import (
 // 50 ms each way lost no token with T of 1650 ms or more. Delays close to the token's retransmit timer, or that vary by
 // a share of T, did.
 const (
-	spreadSome    = 0.05
+	spreadSome    = whatif.MostJitter
 	spreadMatters = 0.15
 )
 

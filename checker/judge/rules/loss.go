@@ -10,6 +10,7 @@ import (
 	"github.com/quorumwatch/quorumwatch/checker/judge/facts"
 	"github.com/quorumwatch/quorumwatch/checker/policy"
 	"github.com/quorumwatch/quorumwatch/checker/risk/margin"
+	"github.com/quorumwatch/quorumwatch/corosync"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 )
 
@@ -123,7 +124,7 @@ func FullQueueReason(f *facts.Facts, path *facts.Path, wait time.Duration) strin
 
 // addOnlyLink says that no other link to the peer works, and what to do about that.
 func addOnlyLink(found *checker.Finding, peer *facts.Peer) {
-	link, remedy := "link", "add a second link"
+	link, remedy := "link", "add a second link: "+corosync.AddLinkHint
 	if len(peer.Paths) > 1 {
 		link, remedy = "working link", "repair the other link"
 	}

@@ -56,6 +56,13 @@ func (v snapshot) find(key string, at time.Time) *entry {
 		return e
 	}
 
+	// Webhooks and PagerDuty get the key after the name of the cluster and a digest of its labels: "pve/4,5", "pve+1c0ffee5/4,5".
+	if origin, rest, found := strings.Cut(key, "/"); found {
+		if cluster, _, _ := strings.Cut(origin, "+"); cluster == v.report.Cluster.Name {
+			return v.find(rest, at)
+		}
+	}
+
 	for n := range slices.Backward(v.entries) {
 		e := &v.entries[n]
 		if !e.Incident.RecordsOutage() {

@@ -211,10 +211,10 @@
     - {from: 15s, until: 130s, what: silence, nodes: [1, 2, 3], peers: [1, 2, 3]}
   tail: 170s
   told:
-    - {by: 18.5s, severity: critical, says: '(?s)all 3 nodes will .*check the switch of link 0'}
+    - {by: 18.5s, severity: critical, says: '(?s)all 3 nodes will .*check the switch of link 0.*seen by a1\.'}
     - {by: 24s, says: '(?s)no node has quorum.*check the switch of link 0'}
     - {after: 240s, says: running again}
-  never: [other side may also, if a switch has failed, check the power]
+  never: [if a switch has failed, check the power]
   most: 7
   keeps: ["true", taken back]
 
@@ -228,9 +228,9 @@
     - {from: 15s, until: 130s, what: silence, nodes: [1, 2]}
   tail: 90s
   told:
-    - {by: 18.8s, severity: critical, says: '(?s)site a is running, but is cut off.*repair the network between sites a and b'}
+    - {by: 18.8s, severity: critical, says: '(?s)site a, which is still running.*repair the network between sites a and b.*seen by b1\.'}
     - {by: 25s, says: site a .*has no quorum}
-  never: [other side may also, check the power]
+  never: [check the power, reminder]
   most: 7
   keeps: ["true", taken back]
 
