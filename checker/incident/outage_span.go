@@ -16,6 +16,12 @@ func (i *Incident) RecordsOutage() bool {
 	return wentDown || (i.Alarm.Raised() && (i.Alarm.Divided || !i.Split.IsZero() || len(i.Result.Stopped) > 0))
 }
 
+// WasSwitch reports whether the management network has shown that all nodes of a cluster were running while an incident separated
+// them from each other.
+func (i *Incident) WasSwitch(nodes int) bool {
+	return i.Cause == Cut && i.Place.Inside && len(i.Place.Side) == nodes && len(i.Result.Running) == nodes-1
+}
+
 // QuorumPartlyUnobserved reports whether the times in the Result of an entry are lower bounds, because this node could not see the
 // quorum all the time.
 func (i *Incident) QuorumPartlyUnobserved() bool {

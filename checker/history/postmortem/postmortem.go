@@ -230,6 +230,8 @@ func (m *maker) evidence() []string {
 
 	// The other nodes cannot tell a power loss from a network partition while it lasts, so the cause may name both.
 	switch cut := m.entry.Cause == incident.Cut; {
+	case m.entry.WasSwitch(len(m.Report.Cluster.Nodes)):
+		all = append(all, "All nodes kept answering on the management network, so the fault was in a switch or a network that Corosync's paths share.")
 	case cut && m.onlyPowerLoss():
 		all = append(all, "No watchdog expired, so the cause was probably a power loss, a crash or a manual reset, and not the network.")
 	case cut && len(m.down) > 0 && !m.maybePowerLoss():

@@ -181,7 +181,7 @@ func (f *Facts) Absent(node uint32) bool {
 		return member == checker.No
 	}
 	switch f.In.Status.Daemon {
-	case corosync.DaemonUnknown, corosync.DaemonStarting, corosync.DaemonRunning:
+	case corosync.DaemonUnknown, corosync.DaemonStarting, corosync.DaemonRunning, corosync.DaemonHanging, corosync.DaemonDenied:
 		return slices.ContainsFunc(f.Peers, func(p *Peer) bool { return p.Node.ID == node && p.State.Member == checker.No })
 	}
 	return false

@@ -89,6 +89,16 @@ func awaitsOtherSide(f *Facts) bool {
 	})
 }
 
+// PredictionIsDoubtful reports whether the predicted loss of quorum of a partition is too uncertain for the record of an outage. When a
+// network returns or this node boots, the nodes of the other side are heard one by one, and those not yet heard look like a minority.
+func PredictionIsDoubtful(f *Facts, p checker.Partition) bool {
+	reportsQuorum := func(v *checker.PeerView) bool {
+		return f.Current(v) && v.Quorate && slices.Contains(checker.IDsOf(p.Nodes), v.Node)
+	}
+
+	return p.Basis == checker.BasisPredicted && (f.Danger.OthersUnsettled || merging(f) || slices.ContainsFunc(f.Views, reportsQuorum))
+}
+
 // HearsOtherSides reports whether the cluster is partitioned, and the bulletins of all nodes on the other sides arrive over the
 // management network.
 func HearsOtherSides(f *Facts) bool {

@@ -107,7 +107,7 @@ func updateResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, 
 	case outage.ResultForced:
 		r.ForcedFor += checker.Seconds(passed)
 	default:
-		countStopped(f.Split, r, passed)
+		countStopped(f, r, passed)
 	}
 
 	if result == outage.ResultRuns || result == outage.ResultForced {
@@ -118,14 +118,14 @@ func updateResult(f *facts.Facts, i *checker.Incident, open []checker.Incident, 
 }
 
 // countStopped adds the nodes that have no quorum now.
-func countStopped(o *checker.Outcome, r *outage.Result, passed time.Duration) {
-	if len(o.Loses) == 0 {
+func countStopped(f *facts.Facts, r *outage.Result, passed time.Duration) {
+	if len(f.Split.Loses) == 0 {
 		return
 	}
 
 	r.StoppedFor += checker.Seconds(passed)
-	for _, p := range o.Partitions {
-		if p.Quorate || p.Basis == checker.BasisUnknown {
+	for _, p := range f.Split.Partitions {
+		if p.Quorate || p.Basis == checker.BasisUnknown || facts.PredictionIsDoubtful(f, p) {
 			continue
 		}
 		for _, n := range p.Nodes {

@@ -209,11 +209,12 @@
   bootafter: 30s
   faults:
     - {from: 15s, until: 130s, what: silence, nodes: [1, 2, 3], peers: [1, 2, 3]}
+    - {from: 15s, until: 133s, what: silence, nodes: [3]} # Its port comes up last.
   tail: 170s
   told:
     - {by: 18.5s, severity: critical, says: '(?s)all 3 nodes will .*check the switch of link 0.*seen by a1\.'}
     - {by: 24s, says: '(?s)no node has quorum.*check the switch of link 0'}
-    - {after: 240s, says: running again}
+    - {after: 240s, says: '(?s)running again.*cause: the network of the whole cluster'}
   never: [if a switch has failed, check the power]
   most: 7
   keeps: ["true", taken back]
