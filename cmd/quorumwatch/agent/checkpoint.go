@@ -52,7 +52,11 @@ func (b checkpointBase) continues(snapshot *trace.Trace) bool {
 // writeCheckpoint stores a memory and its recent record. The base must continue that record.
 func (ms *memoryStore) writeCheckpoint(m *memory) error {
 	var packed, tail bytes.Buffer
-	z := gzip.NewWriter(&packed)
+	if ms.packer == nil {
+		ms.packer = gzip.NewWriter(nil)
+	}
+	z := ms.packer
+	z.Reset(&packed)
 
 	// Some paths of the stored record end earlier than others, because they were waiting for knet or for a peer.
 	first, next := m.recent.Span()

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"compress/gzip"
 	"context"
 	"errors"
 	"io"
@@ -160,7 +161,10 @@ type memoryStore struct {
 	earlierRecord atomic.Pointer[trace.Trace]
 
 	faults faultWatch
-	base   checkpointBase // Only the task that writes uses it.
+
+	// Only the task that writes uses the rest.
+	base   checkpointBase
+	packer *gzip.Writer // It takes a megabyte, so the checkpoints of one fault share it. It is nil between faults.
 }
 
 func (ms *memoryStore) latestMoves() instants.Moves {
@@ -241,6 +245,10 @@ func (ms *memoryStore) write(m *memory) error {
 	wantsCheckpoint := m.recent != nil && ms.state.File(checkpointFile) != ""
 	if wantsCheckpoint && !ms.base.continues(m.recent) {
 		whole = m.recent
+	}
+
+	if !ms.faults.active(time.Now()) {
+		ms.packer = nil
 	}
 
 	var err error
