@@ -13,7 +13,7 @@ import (
 // grade determines the cause and the severity of every incident, and moves those that have ended to the past. An incident that never
 // became a warning is dropped.
 func (s *State) grade(e *Evidence) {
-	var open []Incident
+	open := slices.Grow[Open](nil, len(s.Open))
 	for _, i := range s.Open {
 		s.gradeIncident(e, &i)
 

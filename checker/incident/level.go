@@ -24,7 +24,7 @@ type placeRecord struct {
 }
 
 // see notes an episode of this Step.
-func (i *Incident) see(e policy.Episode) { i.episodes = append(slices.Clip(i.episodes), e) }
+func (i *Incident) see(e policy.Episode) { i.episodes = append(i.episodes, e) }
 
 // endanger records that the incident partitions the cluster, is about to, or causes a fencing countdown.
 func (i *Incident) endanger(now time.Time) { i.endangered = now }

@@ -63,7 +63,7 @@ func (all badPaths) find(p Path, k kind) *badPath {
 
 // observe merges the symptoms of paths with the bad paths of the last seconds.
 func (s *State) observe(e *Evidence, before badPaths) badPaths {
-	var bad badPaths
+	bad := slices.Grow[badPaths](nil, len(before))
 	for _, b := range before {
 		if e.Now.Sub(b.last) < badFor {
 			b.seen = nil

@@ -139,6 +139,7 @@ func (s State) Step(e Evidence) State {
 func (s *State) advance(e *Evidence, passed time.Duration) State {
 	next := State{
 		At:    e.Now,
+		Open:  slices.Grow[Open](nil, len(s.Open)),
 		Past:  s.Past,
 		began: cmp.Or(s.began, e.Now),
 		costs: slices.Concat(s.costs, e.Costs),
@@ -153,7 +154,7 @@ func (s *State) advance(e *Evidence, passed time.Duration) State {
 	}
 
 	for _, i := range s.Open {
-		i.Timeline = slices.Clip(i.Timeline)
+		i.Timeline, i.episodes = slices.Clip(i.Timeline), slices.Clip(i.episodes)
 		i.Evidence = maps.Clone(i.Evidence)
 		i.noteFenceCause(s.At)
 		if passed > stalled {
