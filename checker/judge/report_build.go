@@ -54,7 +54,7 @@ func buildReport(
 		Forecast:  f.In.Forecast,
 		Tolerance: f.In.Tolerance,
 		Probes:    checker.Probes{Authenticated: !f.In.Probing.Unauthenticated, Drops: slices.Clone(f.In.Probing.Drops)},
-		Incidents: worstFirst(open, conditions.Open),
+		Incidents: worstFirst(append(open, conditions.Open...)),
 		Noted:     noted,
 		Past:      shared.past.merged,
 		Lasting:   incident.Lasting(incidents.Past),
@@ -79,9 +79,8 @@ func reporter(f *facts.Facts) checker.NodeRef {
 	return checker.NodeRef{ID: f.In.Cluster.Local, Name: name}
 }
 
-// worstFirst returns all open incidents in a new slice: the worst first, then the newest.
-func worstFirst(ofPaths, ofConditions []checker.Incident) []checker.Incident {
-	all := append(slices.Clone(ofPaths), ofConditions...)
+// worstFirst sorts incidents in place, and returns them: the worst first, then the newest.
+func worstFirst(all []checker.Incident) []checker.Incident {
 	slices.SortStableFunc(all, func(a, b checker.Incident) int {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), b.Since.Compare(a.Since))
 	})

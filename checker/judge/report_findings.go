@@ -124,6 +124,7 @@ func shareStep(r *checker.Report) {
 		return
 	}
 
+	ofCluster := r.Standing.Advice.String()
 	for k := range r.Findings {
 		found := &r.Findings[k]
 		i := incident.Open(r.Incidents).WithKey(found.Incident)
@@ -134,7 +135,7 @@ func shareStep(r *checker.Report) {
 		case i != nil && i.Key != r.Standing.Incident && incident.AsksForWork(i.Instruction):
 			found.Advice = i.Advice.String()
 		default:
-			found.Advice = r.Standing.Advice.String()
+			found.Advice = ofCluster
 		}
 	}
 }

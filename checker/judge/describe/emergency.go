@@ -18,14 +18,16 @@ import (
 func Emergency(f *facts.Facts) *checker.Emergency {
 	step := f.In.Cluster.Relief
 	lacking := slices.DeleteFunc(slices.Clone(f.Daemon.Members), func(id uint32) bool { return slices.Contains(f.Relieved, id) })
-	disarm, arm := checker.Disarming(f.In.Proxmox.HAVersion)
 
 	switch needed := len(f.Writes.Last) > 0; {
 	case needed && len(step.Apply) > 0 && len(lacking) > 0:
 		const text = "last resort: run the command below on any node to set emergency timers on %s. It may come too late. Then disarm HA: %s"
+		disarm, _ := checker.Disarming(f.In.Proxmox.HAVersion)
 
 		return &checker.Emergency{Text: format.Textf(text, facts.GroupOf(f, f.Refs(lacking)), disarm), Command: onNodes(f, lacking, step.Apply)}
 	case needed:
+		disarm, arm := checker.Disarming(f.In.Proxmox.HAVersion)
+
 		return &checker.Emergency{Text: format.Textf("as a last resort, disarm HA: %s. After the repair, %s", disarm, arm)}
 	case len(f.Relieved) > 0 && len(step.Undo) > 0 && !facts.NeedsRelief(f):
 		return &checker.Emergency{Text: format.TextOf("to undo the emergency step, run the command below on any node"), Command: onNodes(f, f.Relieved, step.Undo)}

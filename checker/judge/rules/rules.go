@@ -46,10 +46,13 @@ func inCluster(r Rule) Rule {
 
 // Apply returns the findings of all rules. It sorts them, so that later stages cannot see the order of the rules.
 func Apply(rules []Rule, f *facts.Facts) []checker.Finding {
-	var drafts []checker.Finding
+	var found [][]checker.Finding
 	for _, r := range rules {
-		drafts = append(drafts, r(f)...)
+		if some := r(f); len(some) > 0 {
+			found = append(found, some)
+		}
 	}
+	drafts := slices.Concat(found...)
 
 	// Packet loss that a known persistent fault explains is not a symptom of a new fault, and would otherwise open a second incident.
 	for k := range drafts {

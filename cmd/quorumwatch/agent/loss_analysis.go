@@ -129,8 +129,11 @@ func lastChange(account *period.Account) (at time.Time) {
 
 // faultsOf returns the open incidents, and the faults that are only noted.
 func faultsOf(rep *checker.Report) []checker.Incident {
-	if len(rep.Noted) == 0 {
+	switch {
+	case len(rep.Noted) == 0:
 		return rep.Incidents
+	case len(rep.Incidents) == 0:
+		return rep.Noted
 	}
 
 	return slices.Concat(rep.Incidents, rep.Noted)
