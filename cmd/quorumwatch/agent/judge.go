@@ -125,8 +125,9 @@ func (j *judgeTask) run(ctx context.Context, liveness *liveness) error {
 
 		changed := j.daemon.Changed()
 		var trouble <-chan struct{} // It blocks without a prober.
-		if p := j.probes.Latest(); p != nil {
-			trouble = p.Trouble()
+		prober := j.probes.Latest()
+		if prober != nil {
+			trouble = prober.Trouble()
 		}
 
 		j.hurry.clear() // This step serves all who have asked so far.
@@ -142,7 +143,7 @@ func (j *judgeTask) run(ctx context.Context, liveness *liveness) error {
 		case <-changed:
 		case <-j.hurry:
 		case <-trouble:
-			pace.noteTrouble(time.Now())
+			pace.noteTrouble(time.Now(), prober.Troubled(time.Now()) > 0)
 			if !pause(ctx, pace.every(time.Now())-time.Since(now)) { // Trouble can begin and end with each probe.
 				return nil
 			}

@@ -18,10 +18,10 @@ func TestPace(t *testing.T) {
 
 	expect("without trouble", calmEvery)
 
-	p.noteTrouble(now)
+	p.noteTrouble(now, true)
 	expect("in new trouble", judgeEvery)
 
-	for end := now.Add(calmAfter); now.Before(end); p.noteTrouble(now) {
+	for end := now.Add(calmAfter); now.Before(end); p.noteTrouble(now, true) {
 		now = now.Add(time.Second)
 	}
 	expect("in trouble that lasts", calmEvery)
@@ -29,6 +29,19 @@ func TestPace(t *testing.T) {
 	now = now.Add(calmAfter)
 	expect("after it", calmEvery)
 
-	p.noteTrouble(now)
+	p.noteTrouble(now, true)
 	expect("in the next trouble", judgeEvery)
+
+	p.noteTrouble(now, false)
+	now = now.Add(calmAfter)
+	p.noteTrouble(now, true)
+	expect("in trouble that recurs", judgeEvery)
+
+	p.noteTrouble(now, false)
+	expect("after trouble that recurs", calmEvery)
+
+	now = now.Add(recursWithin)
+	p.noteTrouble(now, true)
+	p.noteTrouble(now, false)
+	expect("after the first trouble for a long time", judgeEvery)
 }
