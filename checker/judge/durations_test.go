@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/alerts/message"
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/corosync"
 )
 
@@ -65,4 +66,29 @@ func TestDurationsOfPartlySeenCut(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Tools that hang say nothing about the membership, so a lost node has not returned.
+func TestNoReturnWhileToolsHang(t *testing.T) {
+	messagesOf(t, func(scene *scene, pass func(time.Duration)) {
+		count := func(kind incident.EventKind) (n int) {
+			for _, i := range scene.last.Incidents {
+				for _, e := range i.Timeline {
+					if e.Kind == kind {
+						n++
+					}
+				}
+			}
+			return n
+		}
+
+		scene.cutSite()
+		pass(15 * time.Second)
+		scene.edit = func(in *checker.Input) { in.Status.Daemon, in.Status.Stale = corosync.DaemonHanging, true }
+		pass(3 * time.Second)
+
+		if lost, back := count(incident.EventMemberLost), count(incident.EventMemberBack); lost == 0 || back > 0 {
+			t.Errorf("the timeline has %d lost members and %d that returned, want some and none", lost, back)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/outage"
 	"github.com/quorumwatch/quorumwatch/proxmox"
 )
 
@@ -30,13 +31,23 @@ type hostDown struct {
 func hostsDown(incidents []checker.Incident) (all []hostDown) {
 	for k := range incidents {
 		for _, r := range incidents[k].Resets {
-			if r.WentDown() && !r.At.IsZero() {
-				all = append(all, hostDown{r.Node, r.At})
+			if at := downAt(&r); r.WentDown() && !at.IsZero() {
+				all = append(all, hostDown{r.Node, at})
 			}
 		}
 	}
 
 	return all
+}
+
+// downAt returns when a host went down, or zero if that is unknown. One that has probably lost power did so when it fell silent.
+func downAt(r *outage.Reset) time.Time {
+	if r.State == outage.ResetOff && !r.Observed {
+		at, _ := r.DownSince()
+		return at
+	}
+
+	return r.At
 }
 
 // editDowntimes replaces each downtime of a pair with what edit returns. An empty one is removed.

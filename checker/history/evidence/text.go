@@ -208,10 +208,11 @@ func (s *Report) hostSentence(p *Pair) string {
 				continue
 			}
 
-			if r.At.IsZero() {
+			at := downAt(&r)
+			if at.IsZero() {
 				return fmt.Sprintf("The host %s went down during the incident, so later losses say nothing about the network.", e.Address)
 			}
-			return fmt.Sprintf("The host %s went down at %s. The time until it was back is not counted.", e.Address, r.At.UTC().Format(time.TimeOnly))
+			return fmt.Sprintf("The host %s went down at %s. The time until it was back is not counted.", e.Address, at.UTC().Format(time.TimeOnly))
 		}
 	}
 

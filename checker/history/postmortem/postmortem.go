@@ -209,7 +209,7 @@ func (m *maker) lead() string {
 // evidence returns what was measured about the cause.
 func (m *maker) evidence() []string {
 	all := []string{}
-	if s := m.Evidence; len(s.Pairs) > 0 && s.Headline() != evidence.Title(m.entry)+"." {
+	if s := m.Evidence; len(s.Pairs) > 0 && !m.onlyPowerLoss() && s.Headline() != evidence.Title(m.entry)+"." {
 		p := &s.Pairs[0]
 		text := fmt.Sprintf("Probes on link %d between %s and %s: %s", p.Link, p.From.Node.Name, p.To.Node.Name, s.Headline())
 		if len(m.down) > 0 {

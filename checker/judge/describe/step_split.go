@@ -58,7 +58,8 @@ func (desc Describer) splitAction(i *checker.Incident, paths incident.Target) (i
 	case silent && len(running) == 0:
 		// A power failure would look the same, so check the power first.
 		in = workOn(f, incident.ActionStartOrRepair, lost, desc.Open)
-		in.Fenced = facts.FencesOf(f, lost.Nodes) != nil
+		in.SilentOnManagement = slices.DeleteFunc(slices.Clone(lost.Nodes), func(n checker.NodeRef) bool { return !facts.SilentOnManagement(f, n.ID) })
+		in.Fenced = facts.FencesOf(f, lost.Nodes) != nil && len(in.SilentOnManagement) == 0
 	case silent:
 		// One of the lost nodes is running, which proves that the paths need repair. The others may still be off.
 		in, mayBeOff = workOn(f, incident.ActionRepair, lost, desc.Open), lost.Nodes
@@ -72,9 +73,6 @@ func (desc Describer) splitAction(i *checker.Incident, paths incident.Target) (i
 
 	if in.Action == incident.ActionRepair && switchHasFailed(f, paths) {
 		in.Switch = slices.DeleteFunc(f.LinkNumbers(), func(link int) bool { return paths.Link != incident.AllLinks && link != paths.Link })
-	}
-	if in.Action == incident.ActionStartOrRepair && !in.Fenced {
-		in.SilentOnManagement = slices.DeleteFunc(slices.Clone(lost.Nodes), func(n checker.NodeRef) bool { return !facts.SilentOnManagement(f, n.ID) })
 	}
 
 	return in

@@ -20,6 +20,10 @@ const (
 
 	// acrossLasts is how long a bulletin from the management network shows that its node runs. It allows for two lost ones.
 	acrossLasts = 2 * time.Second
+
+	// silentAfter is how long nothing has arrived over the management network when a node counts as silent there. A bulletin is
+	// due every second. The first page comes after about 2.5 s, and is to name this sign.
+	silentAfter = 1500 * time.Millisecond
 )
 
 // Unheard returns the peers of which the last Step could not tell whether they are off or cut off.
@@ -66,8 +70,12 @@ func HeardAcross(f *Facts, p *Peer) bool {
 // SilentOnManagement reports whether a peer fell silent on the management network at the same moment as on Corosync's links.
 func SilentOnManagement(f *Facts, node uint32) bool {
 	p, heard := f.Peer(node), f.In.ManagementPeers[node].Heard
+	if p == nil || !p.Out {
+		return false
+	}
+	together := p.Since.Sub(heard) <= silentAfter && heard.Sub(p.Since) <= BulletinLag
 
-	return p != nil && p.Out && heard.Sub(p.Since).Abs() <= BulletinLag && f.Ago(heard) > acrossLasts && !RunsCutOff(f, node)
+	return together && f.Ago(heard) > silentAfter && !RunsCutOff(f, node)
 }
 
 // seenTogether reports whether the nodes of a far side have each said, since this node lost them, that they reach the others.
