@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -191,10 +192,11 @@ func unknownAmidLosses(s *trace.Series, most int) (out []trace.Stretch) {
 	const minRun = 3
 	before := 0 // slots in a row that were lost
 	for v := range s.Between(s.First(), s.Next()) {
-		next, end := s.Run(v.Until)
-		if v.State == trace.Unknown && v.Until-v.From <= most && before >= minRun && next.State == trace.Lost && end-v.Until >= minRun {
-			v.State = trace.Lost
-			out = append(out, v)
+		if v.State == trace.Unknown && v.Len() <= most && before >= minRun {
+			if next, end := s.Run(v.Until); next.State == trace.Lost && end-v.Until >= minRun {
+				v.State = trace.Lost
+				out = append(out, v)
+			}
 		}
 		if before += v.Until - v.From; v.State != trace.Lost {
 			before = 0
@@ -215,7 +217,7 @@ func (r *record) withoutDowntimes() *record {
 				continue
 			}
 			var downtimes []trace.Stretch
-			for _, s := range r.stalls(a.ID, b.ID) {
+			for s := range r.stalls(a.ID, b.ID) {
 				stall := Stall{a.Name, b.Name, format.Seconds(r.trace.At(s.From)), format.Seconds(r.trace.At(s.Len()))}
 				if stall.Length > format.Seconds(r.cluster.Timeouts.Token) {
 					downtimes = append(downtimes, trace.Stretch{From: s.From, Until: s.Until})
@@ -233,21 +235,31 @@ func (r *record) withoutDowntimes() *record {
 		}
 	}
 	slices.SortStableFunc(out.Downtimes, func(a, b Stall) int { return cmp.Compare(a.At, b.At) })
-	out.busy = out.disturbances()
+	if len(out.Downtimes) > 0 {
+		out.busy = out.disturbances()
+	}
 	return &out
 }
 
-// stalls returns the stretches in which all links lost what one node sent to another.
-func (r *record) stalls(from, to uint32) []trace.Stretch {
-	out := []trace.Stretch{r.slots}
+// stalls yields the stretches in which all links lost what one node sent to another.
+func (r *record) stalls(from, to uint32) iter.Seq[trace.Stretch] {
+	all := slices.Values([]trace.Stretch{r.slots})
 	for _, l := range r.cluster.Links {
-		s := r.trace.Paths[trace.Path{From: from, To: to, Link: l.Number}]
+		s, within := r.trace.Paths[trace.Path{From: from, To: to, Link: l.Number}], all
 		if s == nil {
-			return nil
+			return slices.Values([]trace.Stretch{})
 		}
-		out = s.Where(trace.Lost, out)
+		all = func(yield func(trace.Stretch) bool) {
+			for w := range within {
+				for v := range s.Between(w.From, w.Until) {
+					if v.State == trace.Lost && !yield(v) {
+						return
+					}
+				}
+			}
+		}
 	}
-	return out
+	return all
 }
 
 // disturbances returns the stretches in which packets were lost or late. Each begins five seconds earlier and ends when knet and Totem have
@@ -257,21 +269,28 @@ func (r *record) disturbances() (out []trace.Stretch) {
 	before, after := r.trace.SlotOf(5*time.Second), r.trace.SlotOf(15*time.Second+3*token)
 	var found []trace.Stretch
 	for _, s := range r.trace.Paths {
+		var own []trace.Stretch // A lossy path has thousands of losses, but few stretches.
 		for v := range s.Between(s.First(), s.Next()) {
 			if v.State == trace.Lost || v.Delay > token/20 {
-				found = append(found, trace.Stretch{From: max(r.slots.From, v.From-before), Until: min(r.slots.Until, v.Until+after)})
+				own = joined(own, trace.Stretch{From: max(r.slots.From, v.From-before), Until: min(r.slots.Until, v.Until+after)})
 			}
 		}
+		found = append(found, own...)
 	}
 	slices.SortFunc(found, func(a, b trace.Stretch) int { return cmp.Compare(a.From, b.From) })
 	for _, f := range found {
-		if n := len(out) - 1; n >= 0 && f.From <= out[n].Until {
-			out[n].Until = max(out[n].Until, f.Until)
-		} else {
-			out = append(out, f)
-		}
+		out = joined(out, f)
 	}
 	return out
+}
+
+// joined adds a stretch that begins no earlier than the others. It extends the last one if they touch.
+func joined(all []trace.Stretch, s trace.Stretch) []trace.Stretch {
+	if n := len(all) - 1; n >= 0 && s.From <= all[n].Until {
+		all[n].Until = max(all[n].Until, s.Until)
+		return all
+	}
+	return append(all, s)
 }
 
 // Adopt renumbers the nodes of a trace that was recorded before the cluster existed, matching them by name or address.

@@ -228,7 +228,7 @@ func (d *decoder) path(f *fields) {
 	case len(d.trace.Paths) == maxPaths || d.runs > maxRuns:
 		f.err = ErrTooLarge
 	}
-	s := &Series{first: first, next: first, base: first}
+	s := &Series{first: first, next: first, base: first, runs: make([]run, 0, min(n, len(f.data)/2))} // A run has two bytes or more.
 	for i := 0; i < n && f.err == nil; i++ {
 		length, x := int(f.uvarint(maxSlots)), f.uvarint(1<<(delayBits+2)-1)
 		switch {

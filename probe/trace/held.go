@@ -20,17 +20,19 @@ func (t *Trace) WithHeldPackets(longest time.Duration) *Trace {
 	out := t.Snapshot()
 	for path, s := range out.Paths {
 		var late []Stretch
-		for v := range s.Between(s.First(), s.Next()) {
-			if v.State != Lost || t.At(v.Len()) > longest {
+		var before Stretch
+		for after := range s.Between(s.First(), s.Next()) {
+			v, next := before, after.Delay
+			if before = after; v.State != Lost || t.At(v.Len()) > longest || next < NearlyLost {
 				continue
 			}
 
 			// Packets that are released together have ever shorter delays. In a queue that stays full the delay remains, and the
 			// packets before it were really dropped.
-			next, later := s.At(v.Until).Delay, s.At(v.Until+t.SlotOf(NearlyLost))
+			later := s.At(v.Until+t.SlotOf(NearlyLost))
 			released := later.State == Arrived && later.Delay < next/2
 
-			if next >= NearlyLost && released && s.At(v.From-1).State == Arrived {
+			if released && s.At(v.From-1).State == Arrived {
 				late = append(late, HeldUp(v, next, t.Slot)...)
 			}
 		}

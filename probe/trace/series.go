@@ -3,7 +3,6 @@ package trace
 import (
 	"iter"
 	"math"
-	"sort"
 	"time"
 )
 
@@ -201,7 +200,36 @@ func (s *Series) With(others []Stretch) *Series {
 
 // after returns the index of the first run after that of a slot.
 func (s *Series) after(slot int) int {
-	return sort.Search(len(s.runs), func(i int) bool { return s.base+int(s.runs[i].from) > slot })
+	runs, at := s.runs, slot-s.base
+	low, high := 0, len(runs) // The result is between these, inclusive.
+
+	// A path with many runs mostly loses packets at an even rate. The mean length of its runs then leads to the right one in
+	// a few guesses, each of which begins at the last.
+	if high > 64 {
+		const guesses = 6
+		perSlot, i := float64(high)/float64(s.next-s.base-int(runs[0].from)), 0
+		for range guesses {
+			ahead := at - int(runs[i].from)
+			if ahead < 0 {
+				high = i
+			} else {
+				low = i + 1
+			}
+			if low == high {
+				return low
+			}
+			i = min(max(i+int(float64(ahead)*perSlot), low), high-1)
+		}
+	}
+
+	for low < high {
+		if i := (low + high) / 2; int(runs[i].from) > at {
+			high = i
+		} else {
+			low = i + 1
+		}
+	}
+	return low
 }
 
 // Forget drops the samples before a slot.
@@ -218,7 +246,12 @@ func (s *Series) Forget(before int) {
 
 // cut returns a copy of the slots between from and to. Slot from becomes slot 0.
 func (s *Series) cut(from, to int) *Series {
-	out := &Series{}
+	if from == 0 && s.first == 0 && 0 < to && to <= s.next { // The beginning of a series shares its runs.
+		n := s.after(to - 1)
+		return &Series{next: to, runs: s.runs[:n:n]}
+	}
+
+	out := &Series{runs: make([]run, 0, max(0, s.after(to)-s.after(from))+3)}
 	for v := range s.Between(from, to) {
 		out.Append(v.Len(), v.Sample)
 	}

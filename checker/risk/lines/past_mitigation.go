@@ -23,6 +23,8 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) (miti
 		Rest:    rest,
 	}
 
+	record = record.Cut(0, next) // The cuts below can then share its samples.
+
 	var s Analyzer
 	var tracker period.Tracker
 	for until := next - (next-first-1)/step*step; until <= next && rest(); until += step {

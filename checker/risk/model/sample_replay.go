@@ -24,6 +24,12 @@ type Replay struct {
 	paths        []replayed // by Cluster.PathNumber
 	rand         *rand.Rand
 	noisy        bool // Any packet may be lost.
+
+	// The ring asks CalmUntil before each ping, so its search of all paths is kept for as long as it holds.
+	known struct {
+		from, until time.Duration
+		calm        bool
+	}
 }
 
 // replayed is the place of a path in its stretches.
@@ -82,16 +88,30 @@ func (r *Replay) CalmUntil(now time.Duration) time.Duration {
 		return now
 	}
 
-	until := now + time.Hour
+	if now < r.known.from || now >= r.known.until {
+		r.known.from = now
+		r.known.until, r.known.calm = r.stateAt(now)
+	}
+	if !r.known.calm {
+		return now
+	}
+
+	return min(now+time.Hour, r.known.until-1)
+}
+
+// stateAt reports whether no path loses packets at a time, and until when that answer holds.
+func (r *Replay) stateAt(now time.Duration) (until time.Duration, calm bool) {
+	until = math.MaxInt64
 	for k := range r.paths {
 		p := &r.paths[k]
 		if now < p.from || now >= p.until {
 			r.seek(p, now)
 		}
-		if until = min(until, p.until-1); p.loss > 0 {
-			return now
+		if p.loss > 0 {
+			return p.until, false
 		}
+		until = min(until, p.until)
 	}
 
-	return until
+	return until, true
 }
