@@ -246,6 +246,7 @@ func (c Cluster) read(name string) (Cluster, error) {
 	if err != nil {
 		return c, refuse("a nodelist with ring0_addr is needed", "%s: no nodes with a link", name)
 	}
+	ring.Budget = c.Budget
 	c.Cluster = ring.WithGuests(c.Guests())
 	return c, nil
 }

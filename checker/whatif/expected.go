@@ -22,20 +22,20 @@ func (p paths) lines() (out model.Lines) {
 	return out
 }
 
-// expect returns how often the token is expected to be lost, or nil if there is no basis for that. Each of the Runs is a round of the model.
-func (j *judge) expect(c *Cluster, network paths) *forecast.Rate {
+// expect finds how often a setting is expected to lose the token, if there is a basis for that. Each of the Runs is a round of the model.
+func (j *judge) expect(s *Setting, c model.Cluster, network paths) {
 	rng, rounds := rand.New(rand.NewPCG(1, 0x666f7265)), int(ringTime(len(c.Nodes), time.Duration(j.Runs)*forecast.Round)/forecast.Round)
+	c.Budget = budget(j.Runs, j.checkpoint)
 
 	switch {
 	case j.Network.impaired():
-		return forecast.Assume(c.Cluster, network.lines(), rng, rounds)
+		s.Expected = forecast.Assume(c, network.lines(), rng, rounds)
 	case j.record != nil && j.Propose:
-		if f := forecast.Predict(c.Cluster, j.past().sample, rng, func() bool { rounds--; return rounds > 0 && j.checkpoint() == nil }); f.Enough {
-			return &f.TokenLoss
+		if f := forecast.Predict(c, j.past().sample, rng, func() bool { rounds--; return rounds > 0 && j.checkpoint() == nil }); f.Enough {
+			s.Expected = &f.TokenLoss
 		}
 	}
-
-	return nil
+	s.expectedCutShort = c.Budget.Spent()
 }
 
 // ringTime converts the simulated time for a ring of five nodes to one that costs as much with another number of nodes.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/finding"
 	"github.com/quorumwatch/quorumwatch/checker/incident"
+	"github.com/quorumwatch/quorumwatch/checker/period"
 	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/internal/format"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
@@ -44,7 +45,7 @@ type Input struct {
 	Fault *incident.Incident
 
 	// Cure returns the setting that the agents' search finds for Trace and Cluster, or nil. Propose calls it if the record
-	// costs the token, and tries other timers only if there is none. It may be nil.
+	// costs the token, and tries other timers only if there is none. It may return Unfinished, and it may be nil.
 	Cure func() *incident.Mitigation
 
 	// Tolerated has a clause for each fault of an agent's Report, if Corosync tolerates all of them with the timers of Cluster.
@@ -72,6 +73,9 @@ type Input struct {
 	// Checkpoint is called between short pieces of the work on Failures, on the death of a link and on Trace. If it
 	// returns an error, Judge ends with that. It may be nil.
 	Checkpoint func() error
+
+	// Parallel runs independent simulations, which then call Checkpoint concurrently. If it is nil, they run one by one.
+	Parallel Parallel
 
 	repeat bool // repeat a record that is too short for proposals, instead of answering Unknown
 }
@@ -154,6 +158,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 		if err := j.judge(s); err != nil {
 			return nil, err
 		}
+		r.noteLimits(s)
 		if i > 0 && reflect.DeepEqual(s.cluster.Cluster, in.Cluster.Cluster) {
 			r.Notes = append(r.Notes, s.Name+" has no effect on the simulation")
 		}
@@ -247,6 +252,7 @@ func (j *judge) answer(in Input) (*Report, error) {
 			r.Answer, r.Text = Unknown, "not enough data: no weak point was found, but the trace has no data about "+strings.Join(names, ", ")
 		}
 	}
+	r.withholdGood()
 	return r, nil
 }
 
@@ -294,7 +300,13 @@ type past struct {
 // past reads the periods of Trace when they are first needed.
 func (j *judge) past() *past {
 	if j.periods == nil {
-		source := model.SourceOf(j.Cluster.Cluster, j.Trace)
+		source := model.Source{Record: j.Trace, Token: j.Cluster.Timeouts.Token}
+		if j.whole != nil {
+			source.Periods = j.whole.periods
+		}
+		if source.Periods == nil {
+			source.Periods = period.Of(j.Trace)
+		}
 		j.periods = &past{source, source.Past(j.Cluster.Paths())}
 	}
 
@@ -306,7 +318,7 @@ func (j *judge) read(r *Report) (err error) {
 	if j.record, err = newRecord(&j.Cluster, j.Source, j.Trace); err != nil {
 		return err
 	}
-	j.record.seed, j.record.checkpoint, j.whole = j.Seed, j.checkpoint, j.record
+	j.record.seed, j.record.checkpoint, j.record.parallel, j.whole = j.Seed, j.checkpoint, j.Parallel, j.record
 	r.Record = &j.record.Record
 	names, absent, renamed := map[uint32]string{}, []string{}, []string{}
 	for _, n := range j.Trace.Nodes {
@@ -378,7 +390,7 @@ func (j *judge) judge(s *Setting) error {
 		}
 	}
 	s.Weak = j.weakPoints(s)
-	return nil
+	return j.completeSample(s)
 }
 
 // runRing computes the figures of a setting that concern the token.
@@ -392,16 +404,23 @@ func (j *judge) runRing(s *Setting) error {
 	if !s.Timers.circulates() || len(c.Nodes) < 2 {
 		return nil
 	}
-	if s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns), j.checkpoint); err != nil {
-		return err
-	}
-	if j.record != nil {
-		if s.Ring, err = j.replay(c); err != nil {
+
+	return j.Parallel.all(
+		func() (err error) {
+			s.LinkDeath, err = linkDies(c.Cluster, network, max(1, j.Runs/DefaultRuns), j.checkpoint)
 			return err
-		}
-	}
-	s.Expected = j.expect(c, network)
-	return nil
+		},
+		func() (err error) {
+			if j.record != nil {
+				s.Ring, err = j.replay(c)
+			}
+			return err
+		},
+		func() error {
+			j.expect(s, c.Cluster, network)
+			return nil
+		},
+	)
 }
 
 // replay runs a cluster over the record with full accuracy.

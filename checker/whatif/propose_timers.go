@@ -27,8 +27,10 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 		return refuse("without a higher config_version, Corosync cannot tell a node with the old file; to see what would help, pass a copy with a lower one to --config",
 			"there is a weak point, but totem.config_version cannot be raised: no change can be written")
 	}
-	if j.Cure != nil && len(j.Changes) == 0 && hasWeak(before, tokenLoss) {
-		if cure := j.Cure(); cure != nil {
+	if j.Cure != nil && len(j.Changes) == 0 && hasWeak(before, tokenLoss) && !j.rulesOutCure(c) {
+		if cure := j.Cure(); cure == Unfinished {
+			r.note("the search for a setting was shortened to limit the CPU time, so it may have missed one that helps")
+		} else if cure != nil {
 			if proposed, err := j.proposeWithFigures(r, now, cure); proposed || err != nil {
 				return err
 			}
@@ -87,6 +89,12 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	return nil
 }
 
+// rulesOutCure reports whether any result of Cure would be refused. With one link, and unless the freeze is too long, timers has
+// only longer tokens.
+func (j *judge) rulesOutCure(c *Cluster) bool {
+	return j.record.forbidsLongerToken() && len(c.Links) == 1 && c.Freeze() <= proxmox.MaxFreeze
+}
+
 // try examines timers, the cheapest test first, until one fails.
 func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	network, err := j.network(c)
@@ -105,7 +113,7 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 			return nil
 		}
 	}
-	worse := func() bool { return s.losses() > 0 && s.losses()*2 > now.losses() }
+	worse := func() bool { return s.losses() > 0 && (s.losses()*2 > now.losses() || s.cutShort() || now.cutShort()) }
 	if j.record != nil {
 		for _, most := range []time.Duration{10 * time.Minute, 80 * time.Minute} {
 			if s.Ring, err = j.record.replay(&c.Cluster, 8, most); err != nil || worse() {
@@ -120,7 +128,7 @@ func (j *judge) try(s *Setting, c *Cluster, now *Setting) error {
 	if s.Refused = s.worseFailover(now); s.Refused != "" {
 		return nil
 	}
-	if s.Expected = j.expect(c, network); worse() {
+	if j.expect(s, c.Cluster, network); worse() {
 		s.Refused = "on similar networks, the token would time out " + s.Expected.String()
 	}
 	if s.Weak = j.weakPoints(s); j.record != nil && len(s.Weak) == 0 { // confirm it with as many runs as the current settings get

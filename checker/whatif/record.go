@@ -82,8 +82,12 @@ type record struct {
 	// onlyGaps says that the links lose packets only in occasional short outages, and next to none in between.
 	onlyGaps bool
 
-	// checkpoint is called before each simulation of a part of the trace.
+	// checkpoint is called during and after each simulation of a part of the trace.
 	checkpoint func() error
+	parallel   Parallel
+
+	// periods are those of the trace that newRecord got, if it has had to find them.
+	periods *period.Account
 }
 
 func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
@@ -127,14 +131,20 @@ func newRecord(c *Cluster, source string, t *trace.Trace) (*record, error) {
 	r.busy = r.disturbances()
 
 	rare := !slices.ContainsFunc(r.Links, func(l Loss) bool { return l.Loss >= hopelessLoss })
-	r.onlyGaps = rare && r.forbidsLongerToken() && !losesBetweenGaps(&copied)
+	if rare && r.forbidsLongerToken() {
+		periods := period.Of(&copied)
+		r.onlyGaps = !losesBetweenGaps(periods)
+		if maps.Equal(copied.Paths, t.Paths) {
+			r.periods = periods
+		}
+	}
 
 	return r, nil
 }
 
 // losesBetweenGaps reports whether a path has had a high packet loss outside of its outages.
-func losesBetweenGaps(t *trace.Trace) bool {
-	return slices.ContainsFunc(period.Of(t).Courses, func(c *period.Course) bool {
+func losesBetweenGaps(periods *period.Account) bool {
+	return slices.ContainsFunc(periods.Courses, func(c *period.Course) bool {
 		return slices.ContainsFunc(c.Periods(), func(p period.Period) bool { return p.Condition.Is(period.Lossy) && p.Loss().Ratio() >= highLoss/2 })
 	})
 }

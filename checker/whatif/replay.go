@@ -28,6 +28,12 @@ type Ring struct {
 	Events    []Event        `json:"events,omitempty"`
 	// for each token loss that Corosync logged: in how many runs the token was lost within a token timeout of it
 	Logged []int `json:"logged_losses,omitempty"`
+
+	// A run has covered that much of the time in which packets were lost or late. workForAll is an estimate for all of that time.
+	covered, disturbed time.Duration
+	workForAll         float64
+
+	cutShort bool // The budget has ended the simulation.
 }
 
 // Event is a token loss that occurred in one or more runs at about the same time.
@@ -45,10 +51,15 @@ type loss struct {
 	run int
 }
 
-// replay simulates rings of a cluster on the record, at most runs times and for at most this time in total. If the disturbances last longer,
-// it samples evenly spaced blocks.
+// replay is replayOf for the time that costs as much as most does with five nodes.
 func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, error) {
-	most = ringTime(len(c.Nodes), most)
+	return r.replayOf(c, runs, ringTime(len(c.Nodes), most))
+}
+
+// replayOf simulates rings of a cluster on the record, at most runs times and for at most this time in total. If the disturbances last longer,
+// it samples evenly spaced blocks.
+func (r *record) replayOf(c *model.Cluster, runs int, most time.Duration) (*Ring, error) {
+	allowed := budget(runs, r.checkpoint)
 	blocks, length := r.busy, func(blocks []trace.Stretch) (d time.Duration) {
 		for _, b := range blocks {
 			d += r.trace.At(b.Len())
@@ -79,39 +90,58 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 	// A large cluster that loses packets all the time gets fewer runs. Each of them has as many losses as many runs of a small one.
 	const leastRuns, packetsPerRun = 4, 150_000
 
-	out, losses, packets := &Ring{}, []loss{}, uint64(0)
+	out, losses, packets := &Ring{disturbed: total}, []loss{}, uint64(0)
 	disruptions, splits, downs, broken := 0, 0, 0, time.Duration(0)
 	calms := model.CalmsOf(r.trace)
-	for run := 0; run < runs && (run < leastRuns || packets < uint64(runs)*packetsPerRun); run++ {
-		out.Runs++
-		lost := len(losses)
-		for _, b := range blocks {
-			if err := r.checkpoint(); err != nil {
-				return nil, err
+
+	var simulated time.Duration
+	var work, used uint64
+	var failed error
+	r.parallel.run(runs*len(blocks), func(i int) func() bool {
+		run, b := i/len(blocks), blocks[i%len(blocks)]
+
+		limited := *c
+		limited.Budget = new(*allowed) // A piece cannot know what the earlier ones use.
+		o, sent, err := r.simulate(limited, b, run, calms)
+
+		return func() bool {
+			if failed = err; err != nil {
+				return false
 			}
-			net, begin := model.NewRecorded(*c, r.trace), r.trace.At(b.From)
-			net.Begin = begin
-			rng := rand.New(rand.NewPCG(r.seed+uint64(run), uint64(b.From))) // equal phases for all settings
-			o, err := model.Run(*c, net.Skipping(calms), model.Settings{Rand: rng}, r.trace.At(b.Len()))
-			if err != nil {
-				return nil, err
+
+			out.Runs, simulated = run+1, simulated+r.trace.At(b.Len())-o.Skipped
+			if len(o.Losses) > 0 && (len(losses) == 0 || losses[len(losses)-1].run < run) {
+				out.Lost++
 			}
 			disruptions, splits, downs, broken = disruptions+o.Disruptions, splits+o.Splits, downs+o.LinkDowns, broken+o.Broken
-			out.WorstGap, packets = max(out.WorstGap, format.Seconds(o.Worst)), packets+net.Packets
+			out.WorstGap, packets = max(out.WorstGap, format.Seconds(o.Worst)), packets+sent
 			for _, l := range o.Losses {
-				l.At, l.Since, l.End = l.At+begin, l.Since+begin, l.End+begin
 				losses = append(losses, loss{l, run})
 				out.Stop = max(out.Stop, format.Seconds(l.Freeze))
 			}
+			work, used = work+limited.Budget.Work, used+limited.Budget.Used
+
+			enough := (i+1)%len(blocks) == 0 && (out.Runs == runs || out.Runs >= leastRuns && packets >= uint64(runs)*packetsPerRun)
+			out.cutShort = o.Skipped > 0 || !enough && used >= allowed.Limit
+
+			return !enough && !out.cutShort
 		}
-		if len(losses) > lost {
-			out.Lost++
-		}
+	})
+	if failed != nil {
+		return nil, failed
 	}
+
+	out.covered, out.workForAll = min(simulated, length(blocks)), float64(work)*float64(total)/float64(max(simulated, 1))
+	done := float64(out.Runs)
+	if out.cutShort { // The last run counts as far as it has come.
+		share := float64(simulated) / float64(length(blocks))
+		done, represented = max(share, 1), time.Duration(min(share, 1)*float64(represented))
+	}
+
 	measured := min(represented, r.Length.Duration()) // copies of a record add no evidence
-	passes := float64(out.Runs) * (float64(represented) / float64(measured))
+	passes := done * (float64(represented) / float64(measured))
 	rate := func(n int) forecast.Rate { return forecast.RateOf(float64(n)/passes, measured) }
-	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/float64(out.Runs)/float64(max(represented, 1))
+	out.Losses, out.Splits, out.LinkDowns, out.Broken = rate(disruptions), rate(splits), rate(downs), float64(broken)/done/float64(max(represented, 1))
 	out.Events = r.events(c, losses)
 	for _, m := range r.Record.Logged {
 		if m.Kind == trace.KindTokenLost {
@@ -125,6 +155,21 @@ func (r *record) replay(c *model.Cluster, runs int, most time.Duration) (*Ring, 
 		}
 	}
 	return out, nil
+}
+
+// simulate runs one ring over a block, and counts its packets. The instants of its losses are in the time of the trace.
+func (r *record) simulate(c model.Cluster, b trace.Stretch, run int, calms model.Calms) (o model.Outcome, packets uint64, err error) {
+	net, begin := model.NewRecorded(c, r.trace), r.trace.At(b.From)
+	net.Begin = begin
+
+	rng := rand.New(rand.NewPCG(r.seed+uint64(run), uint64(b.From))) // equal phases for all settings
+	o, err = model.Run(c, net.Skipping(calms), model.Settings{Rand: rng}, r.trace.At(b.Len()))
+	for k := range o.Losses {
+		l := &o.Losses[k]
+		l.At, l.Since, l.End = l.At+begin, l.Since+begin, l.End+begin
+	}
+
+	return o, net.Packets, cmp.Or(err, r.checkpoint())
 }
 
 // events combines losses that follow each other within a token retransmit timeout: they are from different runs and have the same cause.

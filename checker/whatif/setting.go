@@ -25,6 +25,8 @@ type Setting struct {
 	Weak      []WeakPoint    `json:"weak_points"`
 	Notes     []string       `json:"notes,omitempty"`
 	cluster   *Cluster
+
+	expectedCutShort bool // The budget has ended the simulation for Expected.
 }
 
 // Prospect returns the cost of each next failure with the setting, as Stand does.
@@ -45,6 +47,9 @@ func (s *Setting) losses() (n float64) {
 
 // worseThan says which figure about the token is worse than with the present setting, or returns "".
 func (s *Setting) worseThan(now *Setting) string {
+	if (s.cutShort() || now.cutShort()) && s.losses() > 0 {
+		return "it also has token timeouts, and the simulation was too short to compare them"
+	}
 	if a, b := s.Ring, now.Ring; a != nil && b != nil {
 		switch delay := s.delay(); {
 		case a.Lost*b.Runs > b.Lost*a.Runs:

@@ -125,6 +125,8 @@ func (p *process) download(ctx context.Context, agent *agentapi.Agent) (*trace.T
 func (q *question) judge(ctx context.Context, in whatif.Input) (*whatif.Report, error) {
 	defer q.startProgress(modelling).end()
 
+	in.Parallel = onAllCPUs
+
 	var r *whatif.Report // not named results: the goroutine may outlive the call
 	var err error
 	done := make(chan struct{})

@@ -7,6 +7,7 @@ import (
 
 // deliver asks the network for the fate of a packet and ensures that it does not arrive before it was sent.
 func (r *Ring) deliver(p Packet) (after time.Duration, ok bool) {
+	r.work++
 	after, ok = r.net.Deliver(p)
 	return max(after, 0), ok
 }

@@ -27,6 +27,12 @@ type Gap struct {
 // Stats returns the counters.
 func (r *Ring) Stats() Stats { return r.stats }
 
+// Work measures the CPU time that the ring has taken, in a unit that is the same on every host. A packet counts as one.
+func (r *Ring) Work() uint64 { return r.work }
+
+// heapWork is the Work for an event that passes through the heap.
+const heapWork = 3
+
 // LongestGap returns the longest time without the token at processor i since the start or the last ResetGaps, including
 // the current one.
 func (r *Ring) LongestGap(i int) Gap {

@@ -43,6 +43,7 @@ type Ring struct {
 	out     []Event
 	drained bool // out was returned to the caller
 	stats   Stats
+	work    uint64
 }
 
 // timing is Timeouts in nanoseconds.

@@ -154,6 +154,7 @@ func (r *Ring) pop(until int64) *event {
 		r.full = false
 		r.which ^= 1
 	} else {
+		r.work += heapWork
 		r.current = r.queue.pop()
 		ev = &r.current
 	}

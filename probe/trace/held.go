@@ -29,7 +29,7 @@ func (t *Trace) WithHeldPackets(longest time.Duration) *Trace {
 
 			// Packets that are released together have ever shorter delays. In a queue that stays full the delay remains, and the
 			// packets before it were really dropped.
-			later := s.At(v.Until+t.SlotOf(NearlyLost))
+			later := s.At(v.Until + t.SlotOf(NearlyLost))
 			released := later.State == Arrived && later.Delay < next/2
 
 			if released && s.At(v.From-1).State == Arrived {

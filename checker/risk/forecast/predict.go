@@ -37,7 +37,7 @@ func Predict(c model.Cluster, s *model.Sample, rng *rand.Rand, more func() bool)
 	}
 
 	var all trials
-	for begin := time.Duration(0); len(all) == 0 || more(); begin += Round { // The rings cover the sample one after the other.
+	for begin := time.Duration(0); len(all) == 0 || !c.Budget.Spent() && more(); begin += Round { // The rings cover the sample one after the other.
 		if err := all.run(c, s.Network(c, begin, rng), rng, func(lasted time.Duration) bool { return lasted < Round }); err != nil {
 			return out.fail(cannotSimulate+err.Error(), 0)
 		}
@@ -49,7 +49,7 @@ func Predict(c model.Cluster, s *model.Sample, rng *rand.Rand, more func() bool)
 // Assume returns the token losses of some rounds on a network that is known exactly, or nil if the cluster cannot be simulated.
 func Assume(c model.Cluster, network model.Lines, rng *rand.Rand, rounds int) *Rate {
 	var all trials
-	for range max(rounds, 1) {
+	for len(all) == 0 || len(all) < rounds && !c.Budget.Spent() {
 		if all.run(c, network.Network(c, rng), rng, func(lasted time.Duration) bool { return lasted < Round }) != nil {
 			return nil
 		}

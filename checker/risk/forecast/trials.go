@@ -32,7 +32,7 @@ type trial struct {
 
 type trials []trial
 
-// run adds a ring, which runs second by second for as long as goesOn says.
+// run adds a ring, which runs second by second for as long as goesOn says, and the cluster's Budget lasts.
 func (all *trials) run(c model.Cluster, network totem.Network, rng *rand.Rand, goesOn func(lasted time.Duration) bool) error {
 	ring, err := model.Start(c, network, model.Settings{Rand: rng})
 	if err != nil {
@@ -40,7 +40,7 @@ func (all *trials) run(c model.Cluster, network totem.Network, rng *rand.Rand, g
 	}
 
 	var t trial
-	for goesOn(t.length) {
+	for goesOn(t.length) && (t.length == 0 || !c.Budget.Spent()) {
 		t.length += time.Second
 		o := ring.Run(t.length)
 		for k, n := range [events]int{linkFlap: o.LinkDowns, tokenLoss: o.Disruptions, split: o.Splits, quorumLoss: o.QuorumLosses} {

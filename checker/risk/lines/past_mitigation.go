@@ -5,17 +5,53 @@ import (
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/checker/period"
+	"github.com/quorumwatch/quorumwatch/checker/risk/model"
 	"github.com/quorumwatch/quorumwatch/checker/whatif"
 	"github.com/quorumwatch/quorumwatch/probe/trace"
 )
 
 // MitigationOf returns the last mitigation that the agents of a cluster would have shown during a record, or nil. The fault may have ended
 // before the record does, so it is analyzed as it grew. rest is as in Input.
-func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) (mitigation *incident.Mitigation) {
-	const maxAnalyses, leastApart = 20, 30 * time.Second
+//
+// If it finds none after a limit has shortened the search, it returns whatif.Unfinished.
+func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) *incident.Mitigation {
+	const (
+		maxAnalyses, leastApart = 20, 30 * time.Second
+
+		mostReading = 16_000_000  // in the unit of readingCost, for all analyses
+		mostWork    = 120_000_000 // in the unit of totem.Ring.Work
+	)
+
+	analyses := min(maxAnalyses, mostReading/max(readingCost(record), 1))
+	if analyses == 0 {
+		return whatif.Unfinished
+	}
 
 	first, next := record.Span()
-	step := max(record.SlotOf(leastApart), (next-first)/maxAnalyses, 1)
+	usual := max(record.SlotOf(leastApart), (next-first)/maxAnalyses, 1)
+	step := max(usual, (next-first)/analyses)
+
+	c.Budget = &model.Budget{Limit: mostWork, Rest: rest}
+	mitigation := lastMitigation(record, c, step, func() bool { return !c.Budget.Spent() && rest() })
+	if mitigation == nil && (step > usual || c.Budget.Spent()) {
+		return whatif.Unfinished
+	}
+
+	return mitigation
+}
+
+// readingCost estimates the work for reading a record once. The periods of a path that keeps changing are read second by second.
+func readingCost(record *trace.Trace) (cost int) {
+	for _, s := range record.Paths {
+		cost += s.Runs() + min(int(record.At(s.Next()-s.First())/time.Second), 4*s.Runs())
+	}
+
+	return cost
+}
+
+// lastMitigation analyzes a record after every step of some slots.
+func lastMitigation(record *trace.Trace, c whatif.Cluster, step int, rest func() bool) (mitigation *incident.Mitigation) {
+	first, next := record.Span()
 
 	in := Input{
 		Running: c.Cluster,
@@ -33,6 +69,7 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) (miti
 		in.Periods = tracker.Step(in.Now, record, until)
 
 		switch found := s.Analyze(in); {
+		case c.Budget.Spent(): // Trials that were left out would count as passed.
 		case found.Line.CausesTokenTimeouts() && found.Mitigation != nil:
 			mitigation, in.Agreed, in.Gap = found.Mitigation, found.Mitigation.Step, Gap{}
 		case found.GapMitigation != nil: // The agents keep the mitigation of a first gap.

@@ -25,6 +25,9 @@ type Cluster struct {
 
 	// SmallPackets is corosync.Config.SmallPackets. The ring of the model has only small ones.
 	SmallPackets bool
+
+	// Budget limits the rings of Run and Start, for all copies of the cluster together. It may be nil.
+	Budget *Budget
 }
 
 // Node is a node of a cluster. Its index in Cluster.Nodes is its number in the model.

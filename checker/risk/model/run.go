@@ -18,6 +18,8 @@ type Outcome struct {
 	Split   time.Duration // total length of splits
 	Stopped time.Duration // total length of quorum losses
 
+	Skipped time.Duration // the end of the period, which was not simulated because the cluster's Budget was spent
+
 	Losses []Loss        // token losses in the order of their ends
 	Worst  time.Duration // longest time without the token at any node while the ring was whole, including the time before a loss
 }
@@ -38,7 +40,7 @@ func Run(c Cluster, net totem.Network, s Settings, span time.Duration) (Outcome,
 		return Outcome{}, err
 	}
 	out := r.Run(span)
-	r.closeLoss(&out, span)
+	r.closeLoss(&out, span-out.Skipped)
 	return out, nil
 }
 
@@ -78,7 +80,12 @@ func (r *Ring) Run(until time.Duration) Outcome {
 	var out Outcome
 	out.addOpen(r, -r.Now())
 	for now := r.Now(); now < until; {
-		step := stride
+		if r.cluster.Budget.Spent() {
+			out.Skipped, until = until-now, now
+			break
+		}
+
+		step, before := stride, r.Work()
 		if r.loss != nil {
 			step = chunk
 		}
@@ -86,6 +93,8 @@ func (r *Ring) Run(until time.Duration) Outcome {
 		for _, e := range r.Ring.Run(now) {
 			r.count(&out, e)
 		}
+		r.cluster.Budget.add(r.Work()-before, r.loss != nil)
+
 		switch {
 		case r.loss == nil:
 			for i := range r.cluster.Nodes {
