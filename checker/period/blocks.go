@@ -28,10 +28,10 @@ func (all blocks) with(b block) blocks {
 		return all.joined(last)
 	case last >= maxBlocks:
 		share := func(n int) float64 { return float64(all[n].until-all[n-1].from) / float64(b.until-all[n-1].from) }
-		least := 1
+		least, smallest := 1, share(1)
 		for n := 2; n < last; n++ {
-			if share(n) < share(least) {
-				least = n
+			if s := share(n); s < smallest {
+				least, smallest = n, s
 			}
 		}
 

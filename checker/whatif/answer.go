@@ -153,6 +153,8 @@ func (r *Report) wordAdvice(g ground, texts []string) {
 			r.Next = append(r.Next,
 				"this setting only limits the damage, so also repair the link that loses packets; 'quorumwatch check' shows the loss on each path")
 		}
+	case r.Record != nil && r.Record.Lost > 0 && slices.Contains(r.Limited, searchShortened):
+		r.Text = "repair the network; none of the tested settings helps against this packet loss"
 	case r.Record != nil && r.Record.Lost > 0:
 		r.Text = "repair the network; no Corosync setting helps against this packet loss"
 	default:

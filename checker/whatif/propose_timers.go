@@ -29,7 +29,7 @@ func (j *judge) proposeTimers(r *Report, now *Setting) error {
 	}
 	if j.Cure != nil && len(j.Changes) == 0 && hasWeak(before, tokenLoss) && !j.rulesOutCure(c) {
 		if cure := j.Cure(); cure == Unfinished {
-			r.note("the search for a setting was shortened to limit the CPU time, so it may have missed one that helps")
+			r.noteLimit(searchShortened)
 		} else if cure != nil {
 			if proposed, err := j.proposeWithFigures(r, now, cure); proposed || err != nil {
 				return err

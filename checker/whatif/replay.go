@@ -90,7 +90,8 @@ func (r *record) replayOf(c *model.Cluster, runs int, most time.Duration) (*Ring
 	// A large cluster that loses packets all the time gets fewer runs. Each of them has as many losses as many runs of a small one.
 	const leastRuns, packetsPerRun = 4, 150_000
 
-	out, losses, packets := &Ring{disturbed: total}, []loss{}, uint64(0)
+	out, losses, packets := &Ring{}, []loss{}, uint64(0)
+	out.disturbed = min(total, r.Length.Duration()) // A short record is repeated, and any block has all of it.
 	disruptions, splits, downs, broken := 0, 0, 0, time.Duration(0)
 	calms := model.CalmsOf(r.trace)
 

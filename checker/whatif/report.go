@@ -26,6 +26,9 @@ type Report struct {
 	Notes     []string   `json:"notes,omitempty"`
 	Next      []string   `json:"next,omitempty"` // what to do
 
+	// Limited are those of the Notes that say what the limits on the CPU time have left out.
+	Limited []string `json:"-"`
+
 	// Recommendation is absent if the question did not ask for it, or the model does not apply.
 	Recommendation *Recommendation `json:"recommendation,omitempty"`
 

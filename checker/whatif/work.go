@@ -41,7 +41,7 @@ const (
 	mostReforming = 40_000_000
 
 	// mostWhole limits the work for a run over all of a record of which only a sample was simulated.
-	mostWhole = 250_000_000
+	mostWhole = 120_000_000
 )
 
 // budget returns the budget of one simulation with some runs. It cannot end the simulation before the token is lost.
@@ -51,6 +51,9 @@ func budget(runs int, checkpoint func() error) *model.Budget {
 
 // Unfinished is the result of Input.Cure if a limit has shortened the search, and it has found nothing.
 var Unfinished = new(incident.Mitigation)
+
+// searchShortened is the note for that result.
+const searchShortened = "the search for a setting was shortened to limit the CPU time, so it may have missed one that helps"
 
 // cutShort reports whether a simulation of the setting has ended early, because the token was lost.
 func (s *Setting) cutShort() bool { return s.expectedCutShort || s.Ring != nil && s.Ring.cutShort }
@@ -78,17 +81,17 @@ func (j *judge) completeSample(s *Setting) error {
 // noteLimits says which limits have made the figures of a setting less precise.
 func (r *Report) noteLimits(s *Setting) {
 	if s.sampled() {
-		r.note(s.Ring.coverage())
+		r.noteLimit(s.Ring.coverage())
 	}
 	if s.cutShort() {
-		r.note("the simulation ended early to limit the CPU time, after the token had timed out; its rates are rough")
+		r.noteLimit("the simulation ended early to limit the CPU time, after the token had timed out; its rates are rough")
 	}
 }
 
-// note adds a note unless the Report has it.
-func (r *Report) note(text string) {
-	if !slices.Contains(r.Notes, text) {
-		r.Notes = append(r.Notes, text)
+// noteLimit says once what a limit has left out.
+func (r *Report) noteLimit(text string) {
+	if !slices.Contains(r.Limited, text) {
+		r.Limited, r.Notes = append(r.Limited, text), append(r.Notes, text)
 	}
 }
 

@@ -1,6 +1,7 @@
 package lines
 
 import (
+	"math"
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker/incident"
@@ -18,17 +19,20 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) *inci
 	const (
 		maxAnalyses, leastApart = 20, 30 * time.Second
 
-		mostReading = 16_000_000  // in the unit of readingCost, for all analyses
-		mostWork    = 120_000_000 // in the unit of totem.Ring.Work
+		mostReading = 16_000_000 // in the unit of readingCost, for all analyses
+		mostWork    = 80_000_000 // in the unit of totem.Ring.Work
 	)
+
+	first, next := record.Span()
+	usual := max(record.SlotOf(leastApart), (next-first)/maxAnalyses, 1)
+	if tooLossyThroughout(record, c.Cluster, usual) {
+		return nil
+	}
 
 	analyses := min(maxAnalyses, mostReading/max(readingCost(record), 1))
 	if analyses == 0 {
 		return whatif.Unfinished
 	}
-
-	first, next := record.Span()
-	usual := max(record.SlotOf(leastApart), (next-first)/maxAnalyses, 1)
 	step := max(usual, (next-first)/analyses)
 
 	c.Budget = &model.Budget{Limit: mostWork, Rest: rest}
@@ -38,6 +42,32 @@ func MitigationOf(record *trace.Trace, c whatif.Cluster, rest func() bool) *inci
 	}
 
 	return mitigation
+}
+
+// tooLossyThroughout reports whether one path loses far more than tooMuchLoss in every step of a record. The agents seek no
+// mitigation for that, unless the packets are dropped by a full queue.
+func tooLossyThroughout(record *trace.Trace, c model.Cluster, step int) (found bool) {
+	first, next := record.Span()
+
+	for path, s := range record.Paths {
+		if _, slowest := delayRange(s, first, next); slowest >= c.Timeouts.Token/fullShare/2 {
+			return false
+		}
+
+		throughout := !found && c.PathNumber(path) >= 0
+		for from := first; throughout && from < next; from += step {
+			single := 0
+			for v := range s.Between(from, from+step) {
+				if v.State == trace.Lost && v.Len() < gapRun {
+					single += v.Len()
+				}
+			}
+			throughout = float64(single) > 2*tooMuchLoss*float64(min(step, next-from))
+		}
+		found = found || throughout
+	}
+
+	return found
 }
 
 // readingCost estimates the work for reading a record once. The periods of a path that keeps changing are read second by second.
@@ -76,6 +106,11 @@ func lastMitigation(record *trace.Trace, c whatif.Cluster, step int, rest func()
 			in.Agreed = found.GapMitigation.Step
 		case mitigation == nil && len(s.interruptions.all) > 0:
 			in.Gap = s.interruptions.all[len(s.interruptions.all)-1].gap(record)
+		}
+
+		// The loss is the only fault, and has its mitigation. A more exact rate would not change that.
+		if mitigation != nil && s.curve != nil && len(s.interruptions.all) == 0 {
+			s.curve.rounds = math.MaxInt
 		}
 	}
 

@@ -56,7 +56,7 @@ func (a *answerWriter) check() {
 	}
 
 	a.pathTable()
-	a.list("notes", others)
+	a.list("notes", append(others, a.Limited...))
 	a.list("routes", a.Check.Routes)
 	a.list("load", a.Check.Load)
 }

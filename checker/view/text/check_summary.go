@@ -97,6 +97,10 @@ func (s *summary) basis() {
 		}
 	}
 
+	if len(s.Limited) > 0 {
+		s.text(major, "note", strings.Join(s.Limited, "; "))
+	}
+
 	long := answerWriter{Report: s.Report}
 	for _, fact := range long.clusterFacts() {
 		if fact.label == "cluster" {
