@@ -15,9 +15,7 @@ type way struct {
 	series *trace.Series // It is nil if the record lacks that direction.
 	run    run           // It is zero unless the newest packets were lost.
 	long   [2]int        // The last two runs of leastDowntime packets or more ended at these slots, the older one first.
-
-	// known is the stretch that was last looked up in the series. Most steps lie in the same one as the step before.
-	known trace.Stretch
+	place  trace.Place
 }
 
 // A run is lost packets in a row. It may include slots without a probe.
@@ -48,12 +46,7 @@ func (w *way) at(slot int) (trace.Sample, int) {
 		return trace.Sample{}, math.MaxInt
 	}
 
-	if slot < w.known.From || slot >= w.known.Until {
-		w.known.From = slot
-		w.known.Sample, w.known.Until = w.series.Run(slot)
-	}
-
-	return w.known.Sample, w.known.Until
+	return w.series.RunNear(slot, &w.place)
 }
 
 // readSteps counts the packets between two slots, one step at a time unless nothing changes. It returns the number of new events.

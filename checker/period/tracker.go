@@ -112,7 +112,6 @@ func (t *Tracker) findPaths(record *trace.Trace) {
 			k.clock, k.keep, k.unusual = t.clock, keep, cmp.Or(t.UnusualDelay, policy.UnusualDelay)
 			k.ways[0].series = record.Paths[trace.Path{From: k.A, To: k.B, Link: k.Link}]
 			k.ways[1].series = record.Paths[trace.Path{From: k.B, To: k.A, Link: k.Link}]
-			k.ways[0].known, k.ways[1].known = trace.Stretch{}, trace.Stretch{} // The series may have changed.
 		}
 	}
 }

@@ -418,7 +418,7 @@ func (j *judge) runRing(s *Setting) error {
 		},
 		func() error {
 			j.expect(s, c.Cluster, network)
-			return nil
+			return j.checkpoint()
 		},
 	)
 }

@@ -38,7 +38,7 @@ func (p Parallel) all(tasks ...func() error) (first error) {
 const (
 	// mostReforming limits the work of one simulation while its ring has lost the token. Each node then sends joins to all others
 	// many times a second, so a minute of a large ring can cost more than an hour of a whole one.
-	mostReforming = 40_000_000
+	mostReforming = 25_000_000
 
 	// mostWhole limits the work for a run over all of a record of which only a sample was simulated.
 	mostWhole = 120_000_000

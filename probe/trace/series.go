@@ -103,14 +103,20 @@ func (s *Series) At(slot int) Sample {
 }
 
 // Run returns the sample of a slot and the end (exclusive) of the run of equal samples.
-func (s *Series) Run(slot int) (v Sample, until int) {
+func (s *Series) Run(slot int) (v Sample, until int) { return s.RunNear(slot, nil) }
+
+// Place is where a Series has found a slot. It is only a hint, so any value is valid for any Series.
+type Place struct{ after int }
+
+// RunNear is Run for a slot that is probably close to the last one. It searches from that place, which may be nil, and updates it.
+func (s *Series) RunNear(slot int, last *Place) (v Sample, until int) {
 	switch {
 	case slot < s.first:
 		return Sample{}, s.first
 	case slot >= s.next:
 		return Sample{}, slot + 1
 	}
-	i := s.after(slot)
+	i := s.afterNear(slot, last)
 	if until = s.next; i < len(s.runs) {
 		until = s.base + int(s.runs[i].from)
 	}
@@ -196,6 +202,30 @@ func (s *Series) With(others []Stretch) *Series {
 	}
 	out.Forget(s.first)
 	return out
+}
+
+// afterNear is after for a slot that is kept. It walks a few runs from a place before it searches.
+func (s *Series) afterNear(slot int, last *Place) int {
+	const mostSteps = 16
+
+	if last == nil {
+		return s.after(slot)
+	}
+
+	i := min(max(last.after, 1), len(s.runs))
+	for range mostSteps {
+		switch {
+		case s.base+int(s.runs[i-1].from) > slot:
+			i--
+		case i < len(s.runs) && s.base+int(s.runs[i].from) <= slot:
+			i++
+		default:
+			last.after = i
+			return i
+		}
+	}
+	last.after = s.after(slot)
+	return last.after
 }
 
 // after returns the index of the first run after that of a slot.

@@ -70,10 +70,13 @@ func tooLossyThroughout(record *trace.Trace, c model.Cluster, step int) (found b
 	return found
 }
 
-// readingCost estimates the work for reading a record once. The periods of a path that keeps changing are read second by second.
+// readingCost estimates the work for reading a record once. The periods of a path that keeps changing are read second by second,
+// and then searched for changes.
 func readingCost(record *trace.Trace) (cost int) {
+	const search = 3000
+
 	for _, s := range record.Paths {
-		cost += s.Runs() + min(int(record.At(s.Next()-s.First())/time.Second), 4*s.Runs())
+		cost += s.Runs() + min(int(record.At(s.Next()-s.First())/time.Second)+search, 4*s.Runs())
 	}
 
 	return cost

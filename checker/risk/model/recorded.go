@@ -23,6 +23,7 @@ type Recorded struct {
 // cursor caches the last sample of a path, because most packets are in the same slot as the one before.
 type cursor struct {
 	series      *trace.Series
+	place       trace.Place
 	from, until int // slots in which sample holds
 	sample      trace.Sample
 	usual       time.Duration // delay of the last packet that arrived
@@ -75,7 +76,7 @@ func (c *cursor) sampleAt(r *Recorded, p totem.Packet, slot int) trace.Sample {
 			return trace.Sample{}
 		}
 	}
-	v, until := c.series.Run(slot)
+	v, until := c.series.RunNear(slot, &c.place)
 	if slot >= c.series.First() && slot < c.series.Next() {
 		c.from, c.until, c.sample = slot, until, v
 	}

@@ -35,6 +35,7 @@ type cutter struct {
 	// These have for each slot from first on how many probes were lost, and how many the steady loss explains.
 	lost     []uint16
 	expected []float32
+	bursts   []bool // See findBursts.
 }
 
 // cut returns the sample of some paths. partsOf says from which slot on each of them counts, and with which losses.
@@ -55,6 +56,7 @@ func (from Source) cut(paths []trace.Path, partsOf func(trace.Path, *period.Cour
 	for p, own := range parts {
 		c.countLost(p, own)
 	}
+	c.findBursts()
 	for p, own := range parts {
 		if sampled := c.sample(p, own); sampled.Known > 0 {
 			s.paths[p] = sampled
@@ -104,21 +106,21 @@ func (c *cutter) countLost(p trace.Path, parts []part) {
 	}
 }
 
-// inBurst reports whether more paths have lost the probe of a slot than chance explains. Such a burst takes all of knet's pings, too.
-func (c *cutter) inBurst(slot int) bool {
+// findBursts marks the slots whose probe more paths have lost than chance explains. Such a burst takes all of knet's pings, too.
+func (c *cutter) findBursts() {
 	const rare = 1e-5
 
-	if c.lost == nil || c.lost[slot-c.first] < 2 {
-		return false
+	c.bursts = make([]bool, len(c.lost))
+	for k, lost := range c.lost {
+		chance := 1.0
+		for n := range lost {
+			chance *= float64(c.expected[k]) / float64(n+1)
+		}
+		c.bursts[k] = lost >= 2 && chance < rare
 	}
-
-	chance := 1.0
-	for n := range c.lost[slot-c.first] {
-		chance *= float64(c.expected[slot-c.first]) / float64(n+1)
-	}
-
-	return chance < rare
 }
+
+func (c *cutter) inBurst(slot int) bool { return c.lost != nil && c.bursts[slot-c.first] }
 
 // downtime is a period in which a path was down. Unless it is a gap, its packets count as unknown.
 type downtime struct {
