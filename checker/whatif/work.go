@@ -41,7 +41,7 @@ const (
 	mostReforming = 25_000_000
 
 	// mostWhole limits the work for a run over all of a record of which only a sample was simulated.
-	mostWhole = 120_000_000
+	mostWhole = 80_000_000
 )
 
 // budget returns the budget of one simulation with some runs. It cannot end the simulation before the token is lost.
