@@ -68,8 +68,9 @@ type Measured struct {
 	// Listed is the list that the agent has computed for the same question, or nil.
 	Listed *Improvements
 
-	// Checkpoint is as in Input.
+	// Checkpoint and Parallel are as in Input.
 	Checkpoint func() error
+	Parallel   Parallel
 
 	// ToPeers says that the paths lead to nodes that will join. CheckSite sets it.
 	ToPeers bool
@@ -183,7 +184,7 @@ func Check(in Measured) (*Report, error) {
 	question := Input{Cluster: c.Cluster, Changes: in.Changes, Source: in.Source, Findings: in.Findings, Failures: true, Propose: true, repeat: true}
 	question.Observer, question.Armed = in.Observer, in.Armed
 	question.Cure, question.Tolerated, question.Recommend = in.Cure, in.Tolerated, in.Recommend
-	question.Jobs, question.ArmsNewNodes, question.Checkpoint = in.Jobs, true, in.Checkpoint
+	question.Jobs, question.ArmsNewNodes, question.Checkpoint, question.Parallel = in.Jobs, true, in.Checkpoint, in.Parallel
 	question.KeepsNodes = in.ToPeers // A peer may stand for a site whose nodes are not known yet.
 	if c.hasCure() {
 		question.Cure = func() *incident.Mitigation { return in.Fault.Instruction.Mitigation }
@@ -219,6 +220,7 @@ func Check(in Measured) (*Report, error) {
 
 	c.list(v)
 	c.word(v)
+	c.withholdGood()
 
 	return c.Report, nil
 }

@@ -117,7 +117,7 @@ For monitoring, use 'quorumwatch status', which prints the current state of a cl
 		if !f.own {
 			in.Cure = searchCure(in.Trace, in.Cluster)
 		}
-		in.Changes, in.Recommend = changesOf(f.set), true
+		in.Changes, in.Recommend, in.Parallel = changesOf(f.set), true, onAllCPUs
 
 		var r *whatif.Report
 		shown := q.startProgress(modelling)

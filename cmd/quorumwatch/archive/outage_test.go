@@ -55,7 +55,7 @@ func TestOutagePages(t *testing.T) {
 	for _, path := range []string{"incident/1", "incident/3@1", "incident/9" + around, "incident/4?at=2026-11-17"} {
 		w.get(http.StatusNotFound, path)
 	}
-	for key, want := range map[string]int{"4": 1, "lab/4": 1, "lab%2B1c0ffee5/3,4": 1, "other/3,4": 0} {
+	for key, want := range map[string]int{"4": 1, "healthy/4": 1, "healthy%2B1c0ffee5/3,4": 1, "other/3,4": 0} {
 		if list := ask[archive.Incidents](w, "incidents?key="+key); len(list.Past) != want {
 			t.Errorf("the key %s lists %d incidents", key, len(list.Past))
 		}
