@@ -160,6 +160,15 @@ var troubles = []func(*scene){
 	},
 	func(s *scene) { withHA(s, proxmox.HADisarmed, "") },
 	func(s *scene) { withMargin(s, 900*time.Millisecond, time.Second, margin.Window{Spells: 3}) },
+	func(s *scene) {
+		change(s, func(in *checker.Input) {
+			in.ManagementPeers = map[uint32]checker.ManagementPeer{2: {Since: s.start}}
+			for k := range in.Views {
+				in.Views[k].UsesManagement = true
+			}
+		})
+		s.stride(40 * time.Second)
+	},
 
 	editing(func(in *checker.Input) {
 		in.Reserves = []checker.Reserve{{Name: "site b", Holds: checker.No, Stranded: 1, Guest: "vm:100"}}

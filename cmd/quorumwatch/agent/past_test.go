@@ -214,7 +214,7 @@ func TestSheetAgreesWithFault(t *testing.T) {
 						t.Fatalf("%s has no incident", name)
 					}
 					t.Log(name)
-					f.check(t, c.page(name, view.IncidentLink(r.Incidents[0].Key, r.Incidents[0].Since)), begin)
+					f.check(t, c.page(name, view.IncidentLink(r.Incidents[0].Key, r.Incidents[0].Since)+"&report=provider"), begin)
 				}
 			})
 		})

@@ -185,7 +185,7 @@ func TestBrowser(t *testing.T) {
 
 	for name, url := range map[string]string{
 		"usual":   serve(t, usualIncident(t)) + "incident/last",
-		"largest": largest + "incident/last",
+		"largest": largest + "incident/last?report=provider",
 		"period":  month + "sheet?peer=b1&since=30d",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -195,6 +195,15 @@ func TestBrowser(t *testing.T) {
 			wantOneSheet(t, b)
 		})
 	}
+
+	t.Run("post-mortem", func(t *testing.T) {
+		b.Open(t, largest+"incident/last")
+		b.Await(t, `document.body.textContent.includes("What would have prevented it")`)
+		b.Inspect(t)
+		if _, sheets := b.Print(t); sheets > 2 {
+			t.Errorf("the post-mortem is printed on %d sheets", sheets)
+		}
+	})
 
 	t.Run("provider", func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "proof.html")
