@@ -20,7 +20,7 @@ func pathsTarget(f *facts.Facts, i *checker.Incident) incident.Target {
 	t := incident.Target{Kind: incident.TargetNetwork, Nodes: f.Refs(ends), Across: f.Refs(across), Link: broken.Place.Link}
 
 	// After a switch has returned, the nodes rejoin one by one. The last of them must not get the blame.
-	if i.WasSwitch(len(f.Nodes)) && !facts.FaultLasts(f, i) {
+	if i.WasSwitch(len(f.Nodes)) && (Repaired(f, i) || !facts.FaultLasts(f, i)) {
 		t.Kind, t.Nodes = incident.TargetCluster, facts.AllNodes(f)
 		return t
 	}
