@@ -43,7 +43,11 @@ func TestDifference(t *testing.T) {
 	}
 	own := trace("10.0.0.7 x")
 	own.From = own.Hops[0].Addr
-	if got := (Routing{Usual: trace(usual), Now: own}).Difference(); got != "the packets do not leave this node: no route to host" {
+	if got := (Routing{Usual: trace(usual), Now: own}).Difference(); got != "the next hop does not answer (no route to host)" {
+		t.Error(got)
+	}
+	own.Refused = "network is unreachable"
+	if got := (Routing{Usual: trace(usual), Now: own}).Difference(); got != "the packets do not leave this node: network is unreachable" {
 		t.Error(got)
 	}
 	large := trace("10.0.0.1 10.0.0.2")

@@ -129,10 +129,15 @@ func mayLackCorosync(f *facts.Facts, node uint32) bool {
 }
 
 // withoutFenced removes the symptoms that only show that a fenced node is rebooting. This applies to nodes that were fenced because of
-// a degraded link, and to those on this side of a network partition. Their symptoms would otherwise open a second incident for the
-// same fault.
+// a degraded link, and to those on a side of a network partition that this node hears. Their symptoms would otherwise open a second
+// incident for the same fault.
 func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Symptom) []incident.Symptom {
 	symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool { return x.Cause <= incident.Cut && f.Reboots(x.Path) })
+
+	// The nodes of a side are fenced some seconds apart, and the last one reports the silence of the first over the management network.
+	heardAcross := func(p incident.Path) bool {
+		return facts.HeardAcross(f, f.Peer(p.A)) || facts.HeardAcross(f, f.Peer(p.B))
+	}
 
 	for k := range f.Resets {
 		r := &f.Resets[k]
@@ -143,7 +148,8 @@ func withoutFenced(f *facts.Facts, prev *incident.State, symptoms []incident.Sym
 
 		onThisSide := cut.Cause == incident.Cut && !f.Daemon.Quorate() && !cut.Place.Separates(f.Local.ID, r.Node)
 		symptoms = slices.DeleteFunc(symptoms, func(x incident.Symptom) bool {
-			isEffect := onThisSide && !cut.Place.Separates(x.Path.A, x.Path.B)
+			heardThere := cut.Cause == incident.Cut && cut.Place.Separates(f.Local.ID, r.Node) && heardAcross(x.Path)
+			isEffect := (onThisSide || heardThere) && !cut.Place.Separates(x.Path.A, x.Path.B)
 
 			return isEffect && x.Cause <= incident.Cut && (x.Path.A == r.Node || x.Path.B == r.Node)
 		})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumwatch/quorumwatch/checker"
+	"github.com/quorumwatch/quorumwatch/checker/incident"
 	"github.com/quorumwatch/quorumwatch/internal/testing/fault"
 	"github.com/quorumwatch/quorumwatch/internal/testing/tier"
 )
@@ -56,5 +57,22 @@ func TestOutagesThatFence(t *testing.T) {
 				t.Errorf("want at most ten messages, and the fences in the end:\n%s", strings.Join(story, "\n"))
 			}
 		})
+	}
+}
+
+// TestStaggeredFencesAcrossPartition: the node that is fenced last misses the other one, and says so over the management network.
+// That is no fault of its own.
+func TestStaggeredFencesAcrossPartition(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+
+	c := GenerateOutage(7026) // Its two nodes are fenced 7 s apart.
+	c.Management, c.Tail = ManagementWorks, 10*time.Second
+
+	for _, r := range Play(t, c).Reports {
+		all := slices.Concat(r.Incidents, r.Past)
+		if cuts := slices.DeleteFunc(all, func(i checker.Incident) bool { return i.Cause != incident.Cut }); len(cuts) != 1 {
+			t.Errorf("%s lists %d incidents about a partition, want 1", r.Node.Name, len(cuts))
+		}
 	}
 }
