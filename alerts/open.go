@@ -158,8 +158,9 @@ func (l *ledger) notifiedUntil(a *checker.Alert, update *checker.AlertUpdate, na
 		// Use the time of the Report that was sent. An update that arose during a slow call is older than the delivery, and would be
 		// lost.
 		return cmp.Or(l.lastContent[name].at, e.At)
-	case update.OwnSide && len(update.To) > 0 && !slices.Contains(update.To, e.By):
-		// The last notification is from another side of the partition, and lacks this result however recent it is.
+	case (update.OwnSide || update.SettledAt.After(e.At)) && len(update.To) > 0 && !slices.Contains(update.To, e.By):
+		// The last notification is from another side of the partition, and lacks this result however recent it is: its sender cannot
+		// see this kind of result, or has sent before there was one.
 		return e.At
 	case update.Phase == outage.PhaseRestarted, e.Phase >= update.Phase && e.Phase != outage.PhaseRecovered && !e.Over:
 		// A peer has reported this phase or a later one. This node may have seen the same event up to Lag later.

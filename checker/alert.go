@@ -92,6 +92,9 @@ type AlertUpdate struct {
 
 	// OwnSide says that no other side of a partition can report this result, even if the sides hear each other.
 	OwnSide bool
+
+	// SettledAt is when this side got the result, if the sides hear each other. No earlier notification can have had it.
+	SettledAt time.Time
 }
 
 // Detail is one statement of a message, without figures, which change all the time.

@@ -17,6 +17,9 @@ type Danger struct {
 	// OthersUnsettled says that another side of a partition is heard over the management network, and has no result yet.
 	OthersUnsettled bool
 
+	// SettledAt is when this side got its result, if another side is heard over the management network. It is zero otherwise.
+	SettledAt time.Time
+
 	// Near says that quorum or a watchdog is at risk, or was a moment ago. Notifications about any recovery wait meanwhile.
 	Near bool
 

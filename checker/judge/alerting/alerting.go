@@ -100,6 +100,7 @@ func updatesOf(r *checker.Report, entry *checker.Incident, d *outage.Danger) (al
 	case newest.Result:
 		// Another side sees that this one has quorum, but not that it was forced. A side that has not settled reports no result.
 		newest.To, newest.OwnSide = entry.Result.ChangedFor, entry.Result.Fate == outage.ResultForced || d.OthersUnsettled
+		newest.SettledAt = d.SettledAt
 	}
 
 	return append(all, newest)

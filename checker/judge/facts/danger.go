@@ -42,6 +42,9 @@ func readDanger(f *Facts, prev *Danger) Danger {
 	d.Loses = LacksQuorum(f) || (o != nil && slices.Contains(checker.IDsOf(o.Loses), f.Local.ID))
 	d.Repaired, d.FaultyLastLink, d.Rebooting = AwaitsRing(f), f.FaultyLastLink, len(f.Rebooting) > 0
 	d.OthersUnsettled = awaitsOtherSide(f)
+	if slices.ContainsFunc(f.Peers, func(p *Peer) bool { return HeardAcross(f, p) }) {
+		d.SettledAt = f.OwnSide.settledAt
+	}
 	d.HasBackup = len(f.Writes.InUse) > 0 && len(f.Writes.Last) == 0
 	d.Settled = f.Daemon.Quorate() && !d.Has(outage.Forced) && !f.Ring.Forming && !coming &&
 		!slices.ContainsFunc(f.Peers, func(p *Peer) bool { return unsettles(f, p) })

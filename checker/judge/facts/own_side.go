@@ -49,6 +49,9 @@ type sideState struct {
 	// others says for each node beyond the partition whether it had quorum, when the management network last showed that.
 	others map[uint32]bool
 
+	// settledAt is when this side itself last got a new result, before any wait for the bulletins of the others.
+	settledAt time.Time
+
 	// AwaitsOthers says that the ring has settled, and that its result waits a moment for that of the other side.
 	AwaitsOthers bool `json:"-"`
 }
@@ -73,6 +76,7 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 
 	// The members may all have lost or kept the vote in the same moment, and their bulletins have yet to arrive. So may those
 	// of the other side, with which one notification can state the result of both.
+	waitedSince := prev.differ
 	if !membersDiffer(f) && !awaitsOtherSide(f) {
 		prev.differ = time.Time{}
 	} else if prev.differ = cmp.Or(prev.differ, f.Now); f.Within(prev.differ, reportedWithin) {
@@ -91,7 +95,12 @@ func readOwnSide(f *Facts, prev sideState) sideState {
 	next.others = quorumOfOthers(f, prev.others)
 	othersChanged := len(next.others) > 0 && !maps.Equal(next.others, prev.others)
 
-	if prev.Result != "" && (result != prev.Result || slices.ContainsFunc(prev.Side, left) || cleared || othersChanged) {
+	ownChanged := result != prev.Result || slices.ContainsFunc(prev.Side, left)
+	if ownChanged {
+		next.settledAt = instants.Later(cmp.Or(waitedSince, f.Now), f.Now.Add(-reportedWithin))
+	}
+
+	if prev.Result != "" && (ownChanged || cleared || othersChanged) {
 		next.ChangedAt, next.ChangedFor = f.Now, slices.DeleteFunc(slices.Clone(prev.Side), left)
 		if membersDiffer(f) {
 			// Each node notices the loss of the QDevice at its own heartbeat. The first must not wait for the others to notify.

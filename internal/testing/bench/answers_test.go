@@ -89,7 +89,9 @@ func newScene(t testing.TB, program string, nodes, days int, seed uint64) *scene
 
 	c := cluster{Nodes: nodes, Links: 2, Port: 5413, Guests: 30, Seed: seed}
 	p := newPast(c, time.Duration(days)*day, days*cutsPerDay, 5*time.Minute)
+	var addresses []string // of a third link
 	for node := 1; node <= nodes; node++ {
+		addresses = append(addresses, fmt.Sprintf("%s=198.51.100.%d", c.name(node), node))
 		writeFile(t, filepath.Join(dir, "logs", c.name(node)+".log"), p.journal(node))
 	}
 
@@ -97,6 +99,7 @@ func newScene(t testing.TB, program string, nodes, days int, seed uint64) *scene
 	last := p.cuts[len(p.cuts)-1]
 	s := &scene{program: program, variables: map[string]string{
 		"DIR": dir, "AGENT": where, "LAST": c.name(nodes), "CUT": c.name(last.node), "KEY": p.incident(last).Key,
+		"MONTH": time.Now().Format("2006-01"), "ADDRESSES": strings.Join(addresses, ","),
 	}}
 	writeFile(t, s.expand("$DIR/quorumwatch.yaml"), fmt.Appendf(nil, "corosync: {config: %s}\nstate_dir: %s\nweb: {listen: [%q]}\n",
 		s.expand("$DIR/corosync.conf"), stateDir(dir), strings.TrimPrefix(where, "http://")))

@@ -76,6 +76,7 @@ var commands = []call{
 	{"report-incident", "report --incident last", `$CUT.*</html>` + success},
 	{"report-peer", "report --peer $LAST --since 30d", `$LAST.*</html>` + success},
 	{"report-month", "report --month", `$CUT.*</html>` + success},
+	{"report-calendar-month", "report --month --at $MONTH", `</html>` + success},
 	{"report-publish", "report --publish $HUB --key file:$DIR/hub.key", `/reports/` + success},
 
 	{"lint", "lint", verdict},
@@ -85,6 +86,8 @@ var commands = []call{
 	{"plan-set", "plan --set totem.token=5000 --qdevice 127.61.9.9", `site a` + verdict},
 	{"plan-loss", "plan --loss 1% --rtt 5ms", `site a` + verdict},
 	{"plan-move", "plan --move a2:b", `a2` + verdict},
+	{"plan-request", "plan --set totem.token=5000 --html", `(?i:rollback).*</html>` + verdict},
+	{"plan-add-link", "plan --add-link $ADDRESSES", `ring2_addr` + verdict},
 	{"check", "check", verdict},
 	{"check-trace", "check --trace $DIR/hour.trace", verdict},
 	{"check-diff", "check diff $DIR/check.json $DIR/check.json", verdict},
