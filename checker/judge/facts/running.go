@@ -73,7 +73,9 @@ func SilentOnManagement(f *Facts, node uint32) bool {
 	if p == nil || !p.Out {
 		return false
 	}
-	together := p.Since.Sub(heard) <= silentAfter && heard.Sub(p.Since) <= BulletinLag
+
+	// If the agent of a failing host dies first, its links count as dead only when knet has noticed it too.
+	together := p.Since.Sub(heard) <= EvidenceFor && heard.Sub(p.Since) <= BulletinLag
 
 	return together && f.Ago(heard) > silentAfter && !RunsCutOff(f, node)
 }
