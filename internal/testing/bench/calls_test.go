@@ -86,7 +86,7 @@ var commands = []call{
 	{"plan-set", "plan --set totem.token=5000 --qdevice 127.61.9.9", `site a` + verdict},
 	{"plan-loss", "plan --loss 1% --rtt 5ms", `site a` + verdict},
 	{"plan-move", "plan --move a2:b", `a2` + verdict},
-	{"plan-request", "plan --set totem.token=5000 --html", `(?i:rollback).*</html>` + verdict},
+	{"plan-request", "plan --add-link $ADDRESSES --html", `(?i:rollback).*</html>` + verdict},
 	{"plan-add-link", "plan --add-link $ADDRESSES", `ring2_addr` + verdict},
 	{"check", "check", verdict},
 	{"check-trace", "check --trace $DIR/hour.trace", verdict},
