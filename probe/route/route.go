@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -82,8 +81,8 @@ func (r Routing) Difference() string {
 	usual, now := r.Usual.Hops, r.Now.Hops
 	if r.Now.Refused != "" && r.Usual.Refused == "" && len(now) > 0 {
 		switch own := now[len(now)-1].Addr == r.Now.From; {
-		case own && r.Now.Refused == syscall.EHOSTUNREACH.Error():
-			// The kernel says this although it has a route, if the neighbor does not answer ARP, as behind a dead switch.
+		case own && r.Now.Refused == "no route to host":
+			// The kernel returns EHOSTUNREACH although it has a route, if the neighbor does not answer ARP, as behind a dead switch.
 			return "the next hop does not answer (" + r.Now.Refused + ")"
 		case own:
 			return "the packets do not leave this node: " + r.Now.Refused
