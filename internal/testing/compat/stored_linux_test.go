@@ -200,8 +200,14 @@ func (r *reading) agent(name string) {
 	before := r.glob("state/*")
 	r.startAgent(r.program)
 
-	r.await("the agent has its paths", func() bool { return len(r.report().Paths) > 0 })
-	report := r.report()
+	// Another task loads the routes, so the first report may lack them.
+	var report *checker.Report
+	r.await("the agent has its paths and routes", func() bool {
+		report = r.report()
+		hasRoute := func(p checker.Path) bool { return len(p.Routing.Usual.Hops) > 0 }
+
+		return len(report.Paths) > 0 && (!slices.Contains(before, "state/routes.json") || slices.ContainsFunc(report.Paths, hasRoute))
+	})
 	if slices.Contains(before, "state/messages.json") {
 		r.noteMessages("state/messages.json", decode[feedback.File](r.t, r.must(r.program, "incidents", "3", "--redact")).Messages)
 	}
